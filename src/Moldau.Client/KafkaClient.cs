@@ -39,7 +39,10 @@ public sealed class KafkaClient : IAsyncDisposable
     /// <summary>Creates a client on sockets and the thread pool.</summary>
     /// <param name="options">The options of the client.</param>
     /// <param name="time">The clock; null for the system's clock.</param>
-    public static KafkaClient Create(ClientOptions options, TimeProvider? time = null)
+    public static KafkaClient Create(ClientOptions options, TimeProvider? time = null) => CreateOn(new SocketTransport(), options, time);
+
+    /// <summary>Creates a client on sockets with options of their own.</summary>
+    internal static KafkaClient CreateOn(SocketTransport sockets, ClientOptions options, TimeProvider? time = null)
     {
 #pragma warning disable RS0030 // This method is the composition root of programs that have no scheduler of their own.
         time ??= TimeProvider.System;
@@ -48,7 +51,7 @@ public sealed class KafkaClient : IAsyncDisposable
         // An unhandled exception in a loop is a bug in the client. It closes the client, but not the process of the application.
         client = new KafkaClient(
             options,
-            new SocketTransport(),
+            sockets,
             new ThreadPoolScheduler(time, (loop, failure) => client!.cluster.Fail(loop, failure))
         );
         return client;

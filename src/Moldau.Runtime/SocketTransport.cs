@@ -31,6 +31,9 @@ public sealed class SocketTransport : ITransport
     /// <summary>Gets the receive buffer size of accepted connections in bytes (SO_RCVBUF); 0 or less keeps the system's default.</summary>
     public int AcceptedReceiveBufferBytes { get; init; }
 
+    /// <summary>Gets the send buffer size of outgoing connections in bytes (SO_SNDBUF); 0 or less keeps the system's default.</summary>
+    public int OutgoingSendBufferBytes { get; init; }
+
     /// <summary>Gets the maximum length of the accept queue. The system limits it to net.core.somaxconn.</summary>
     public int Backlog { get; init; } = TransportLimits.Backlog;
 
@@ -116,6 +119,8 @@ public sealed class SocketTransport : ITransport
         try
         {
             socket = await hosts.ConnectAsync(host, port, cancellation, isPolled);
+            if (OutgoingSendBufferBytes > 0)
+                socket.SendBufferSize = OutgoingSendBufferBytes;
             return isPolled
                 ? new PolledConnection(socket, buffers, Loops.Next(), disk: null) { Silent = hosts.MarkerOf(host, socket) }
                 : new SocketConnection(socket, buffers) { Silent = hosts.MarkerOf(host, socket) };

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Output;
 using Moldau.Security;
 
 namespace Moldau.KafkaTools;
@@ -62,6 +63,22 @@ internal sealed class AclArguments
                 )
                 .Distinct(),
         ];
+
+    /// <summary>Warns of the options that Kafka's tool drops silently, although they seem to narrow or extend the action.</summary>
+    public void WarnOfIgnored()
+    {
+        (string Option, bool IsIgnored, string Reason)[] rules =
+        [
+            ("operation", !line.Has("allow-principal", "deny-principal"), "without --allow-principal or --deny-principal"),
+            ("allow-host", !line.Has("allow-principal"), "without --allow-principal"),
+            ("deny-host", !line.Has("deny-principal"), "without --deny-principal"),
+            ("cluster", pattern != PatternType.Literal, "unless --resource-pattern-type is literal"),
+            ("cluster", line.Has("producer"), "with --producer"),
+            ("group", line.Has("producer") && !line.Has("consumer"), "with --producer alone"),
+        ];
+        foreach ((string option, _, string reason) in rules.Where(rule => rule.IsIgnored && line.Has(rule.Option)))
+            Terminal.Warning($"--{option} has no effect {reason}");
+    }
 
     public IEnumerable<AclFilter> Resources()
     {

@@ -41,6 +41,7 @@ internal sealed class AclsTool(ToolLine line, AclArguments arguments, AclAdmin a
         try
         {
             var arguments = new AclArguments(line);
+            arguments.WarnOfIgnored();
             await using var cluster = new ToolCluster(line);
             await cluster.ConnectAsync("describeAcls");
             var tool = new AclsTool(line, arguments, cluster.Admin.Acls);

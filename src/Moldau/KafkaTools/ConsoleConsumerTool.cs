@@ -46,7 +46,9 @@ internal static class ConsoleConsumerTool
         line.Needs("offset", "partition");
         line.Excludes("offset", "from-beginning");
         line.Required("bootstrap-server");
-        await using var cluster = new ToolCluster(line, ReadProperties(line));
+        if (line.Text("topic")?.Trim() is "")
+            throw JavaException.IllegalArgument("--topic is empty");
+        await using var cluster = new ToolCluster(line, ReadProperties(line), "Failed to construct kafka consumer");
         var formatter = ConsoleFormatter.Of(line);
         ConsumerOptions options = cluster.Properties.ApplyTo(new ConsumerOptions());
         using var signals = new StopSignals();
@@ -73,15 +75,21 @@ internal static class ConsoleConsumerTool
     private static Dictionary<string, string> ReadProperties(ToolLine line)
     {
         string pairs = line.Renamed("consumer-property", "command-property", "Option");
-        Dictionary<string, string> properties = ToolProperties.Read(
-            line,
-            line.Renamed("consumer.config", "command-config", "Option"),
-            pairs
-        );
+        Dictionary<string, string> properties = ToolProperties.Read(line, line.Renamed("consumer.config", "command-config", "Option"));
+        foreach ((string key, string value) in ToolProperties.Pairs(line, pairs))
+        {
+            // An override of the group would commit offsets for another group than the file's owner expects.
+            if (key == "group.id")
+                Require(pairs, key, value);
+            properties[key] = value;
+        }
+
         if (line.Text("group") is { } group)
             Require("group", "group.id", group);
         if (line.Has("from-beginning"))
             Require("from-beginning", "auto.offset.reset", "earliest");
+        if (properties.GetValueOrDefault("group.id")?.Trim() is "")
+            throw JavaException.Of(ErrorCode.InvalidGroupId, "The group id is empty.");
         if (line.Has("partition") && properties.ContainsKey("group.id"))
             throw new ToolUsageException("Options group and partition cannot be specified together.");
         if (!line.Has("partition") && properties.TryAdd("group.id", $"console-consumer-{RandomNumberGenerator.GetInt32(100_000)}"))

@@ -53,17 +53,15 @@ internal sealed class ConsoleFormatter
             "org.apache.kafka.tools.consumer.NoOpMessageFormatter" or "kafka.tools.NoOpMessageFormatter" => true,
             var other => throw JavaException.ClassNotFound("--formatter", other),
         };
-        Dictionary<string, string> properties = ToolProperties.Read(
-            line,
-            "formatter-config",
-            line.Renamed("property", "formatter-property", "Option")
-        );
+        Dictionary<string, string> properties = ToolProperties.Read(line, "formatter-config");
         foreach (string field in (string[])["key", "value"])
         {
             if (line.Text($"{field}-deserializer") is { Length: > 0 } name)
                 properties[$"{field}.deserializer"] = name;
         }
 
+        foreach ((string key, string value) in ToolProperties.Pairs(line, line.Renamed("property", "formatter-property", "Option")))
+            properties[key] = value;
         return new ConsoleFormatter(isSilent ? new() { ["print.value"] = "false" } : properties);
     }
 

@@ -45,7 +45,7 @@ internal sealed class ConsoleProducerTool(Producer producer, ConsoleLineParser p
                 new("line-reader CLASS", "Only Kafka's LineMessageReader."),
                 .. Settings.Select(static each => new ToolOption($"{each.Option} N", $"Sets {each.Key}. Default: {each.Default}.")),
                 new("message-send-max-retries N", "Sets delivery.timeout.ms to the time that N retries may take."),
-                new("socket-buffer-size N", "Has no effect: the operating system sizes the buffer."),
+                new("socket-buffer-size N", "Sets send.buffer.bytes. By default the operating system sizes the buffer."),
                 new("producer.config FILE", "The old name of --command-config."),
                 new("producer-property KEY=VALUE", "The old name of --command-property."),
                 new("property KEY=VALUE", "The old name of --reader-property."),
@@ -72,7 +72,7 @@ internal sealed class ConsoleProducerTool(Producer producer, ConsoleLineParser p
                 "Warning: --max-partition-memory-bytes is deprecated and will be removed in Apache Kafka 5.0. Use --batch-size instead."
             );
         var parser = new ConsoleLineParser(topic, ofReader);
-        await using var cluster = new ToolCluster(line, properties);
+        await using var cluster = new ToolCluster(line, properties, "Failed to construct kafka producer");
         using var signals = new StopSignals();
         await using var producer = new Producer(cluster.Client, OptionsOf(line, cluster));
         await using ITimer watch = new RetryWatch(producer).Start(ToolCluster.Time);
@@ -93,8 +93,8 @@ internal sealed class ConsoleProducerTool(Producer producer, ConsoleLineParser p
             properties[key] = line.Text(option) ?? properties.GetValueOrDefault(key, usual);
         if (line.Has("compression-codec"))
             properties["compression.type"] = line.Text("compression-codec") is { Length: > 0 } codec ? codec : "gzip";
-        if (line.Number<int>("socket-buffer-size") is not null)
-            Terminal.Warning("--socket-buffer-size has no effect: the operating system sizes the buffer");
+        if (line.Number<int>("socket-buffer-size") is { } bytes)
+            properties["send.buffer.bytes"] = $"{bytes}";
         return properties;
     }
 
@@ -103,6 +103,7 @@ internal sealed class ConsoleProducerTool(Producer producer, ConsoleLineParser p
         ProducerOptions options = cluster.Properties.ApplyTo(new ProducerOptions { ThrowOnUnobservedFailures = false });
         if (options.TransactionalId is not null)
             throw new ToolUsageException("This tool does not use transactions: remove transactional.id, or use 'moldau produce'");
+        RefuseContradictions(options, cluster.Properties);
         // With one record at a time, no second record could join the batch.
         if (line.Has("sync"))
             options = options with { Linger = TimeSpan.Zero };
@@ -112,6 +113,15 @@ internal sealed class ConsoleProducerTool(Producer producer, ConsoleLineParser p
         TimeSpan attempt = cluster.Client.Cluster.Options.RequestTimeout + cluster.Client.Cluster.Options.RetryBackoffMax;
         double timeoutMs = options.Linger.TotalMilliseconds + attempt.TotalMilliseconds * (retries + 1.0);
         return options with { DeliveryTimeout = TimeSpan.FromMilliseconds(Math.Min(timeoutMs, options.DeliveryTimeout.TotalMilliseconds)) };
+    }
+
+    // The client would adapt to these settings, or drop each record, while the tool exits with 0.
+    private static void RefuseContradictions(ProducerOptions options, KafkaProperties given)
+    {
+        if (options.Acks != Acks.All && "true".Equals(given["enable.idempotence"], StringComparison.OrdinalIgnoreCase))
+            throw JavaException.InvalidSetting("enable.idempotence=true needs acks=all");
+        if (given["delivery.timeout.ms"] is not null && options.DeliveryTimeout < options.Linger + options.RequestTimeout)
+            throw JavaException.InvalidSetting("delivery.timeout.ms must be at least linger.ms + request.timeout.ms");
     }
 
     private static void Report(ProducerRecord record, KafkaException failure)

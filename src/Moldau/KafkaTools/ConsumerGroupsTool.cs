@@ -64,9 +64,7 @@ internal sealed class ConsumerGroupsTool(ToolLine line, ToolCluster cluster)
 
         try
         {
-            Dictionary<string, string> properties = ToolProperties.Read(line, "command-config");
-            properties["default.api.timeout.ms"] = line.Text("timeout") ?? properties.GetValueOrDefault("default.api.timeout.ms", "30000");
-            await using var cluster = new ToolCluster(line, properties);
+            await using var cluster = new ToolCluster(line, ReadProperties(line));
             await new ConsumerGroupsTool(line, cluster).ExecuteAsync(action);
         }
         catch (Exception e) when (JavaException.From(e) is { IsAboutArguments: false } failure)
@@ -76,6 +74,16 @@ internal sealed class ConsumerGroupsTool(ToolLine line, ToolCluster cluster)
         }
 
         return ExitCode.Success;
+    }
+
+    private static Dictionary<string, string> ReadProperties(ToolLine line)
+    {
+        const string Timeout = "default.api.timeout.ms";
+        if (line.Text("command-config") is { } file && !File.Exists(file))
+            throw JavaException.NoSuchFile(file).Unchecked();
+        Dictionary<string, string> properties = ToolProperties.Read(line, "command-config");
+        properties[Timeout] = line.Number<long>("timeout") is { } ms ? $"{ms}" : properties.GetValueOrDefault(Timeout, "30000");
+        return properties;
     }
 
     private static void Check(ToolLine line, string action)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Moldau.Client.Admin;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -178,9 +179,11 @@ internal sealed class GroupOffsetReset(ToolLine line, ToolCluster cluster)
         if (line.Text("to-datetime") is not { } text)
             return null;
         string[] formats = ["yyyy-M-d'T'H:m:s.fffK", "yyyy-M-d'T'H:m:s.fffzz"];
+        // Java reads the digits after the point as a number of milliseconds, however few they are.
+        string padded = Regex.Replace(text, @"(?<=\.)\d+", static digits => digits.Value.PadLeft(3, '0'));
         if (
             DateTimeOffset.TryParseExact(
-                text,
+                padded,
                 formats,
                 CultureInfo.InvariantCulture,
                 DateTimeStyles.AssumeUniversal,

@@ -110,6 +110,7 @@ internal sealed class JavaException(string className, string message, string? de
         code switch
         {
             ErrorCode.UnknownTopicOrPartition => "This server does not host this topic-partition.",
+            ErrorCode.InvalidTopicException => "The request attempted to perform an operation on an invalid topic.",
             ErrorCode.InvalidGroupId => "The group id is invalid.",
             ErrorCode.GroupIdNotFound => "The group id does not exist.",
             ErrorCode.NonEmptyGroup => "The group is not empty.",

@@ -17,6 +17,9 @@ internal sealed record KafkaTool(string Summary, Func<ToolLine, Task<int>> RunAs
 {
     public IReadOnlyList<ToolCommand> Commands { get; init; } = [];
 
+    /// <summary>Gets whether <c>@FILE</c> stands for the lines of a file.</summary>
+    public bool ReadsArgumentFiles { get; init; }
+
     public void WriteHelp(string name, TextWriter target)
     {
         target.WriteLine($"{name}: {Summary}");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Moldau.Commands;
+using Moldau.Starting.Images;
 
 namespace Moldau.KafkaTools;
 
@@ -24,6 +25,8 @@ internal static class ServerStartTool
             throw new ToolUsageException("Expected [-daemon] server.properties [--override KEY=VALUE]...");
         if (!File.Exists(file))
             throw JavaException.NoSuchFile(file);
+        // Only the start scripts of Kafka's images read their variables. A leftover retention time would otherwise delete records.
+        Environment.SetEnvironmentVariable(KafkaEnvironment.Switch, null);
         string[] start =
         [
             "start",

@@ -19,6 +19,7 @@ internal static class StorageTool
     public static KafkaTool Create() =>
         new("Format and inspect log directories.", RunAsync)
         {
+            ReadsArgumentFiles = true,
             Commands =
             [
                 new("random-uuid", "Print a new id for a cluster or a directory."),

@@ -6,6 +6,7 @@ using Moldau.Client.Connections;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Starting;
 
 namespace Moldau.KafkaTools;
@@ -20,22 +21,28 @@ internal sealed class ToolCluster : IAsyncDisposable
 
     private const sbyte ControllerEndpoints = 2;
 
+    private readonly SocketTransport sockets;
+
     /// <summary>Initializes the client without connecting.</summary>
-    public ToolCluster(ToolLine line, Dictionary<string, string>? properties = null)
+    /// <param name="failure">Kafka's message if it cannot create the client of the tool.</param>
+    public ToolCluster(ToolLine line, Dictionary<string, string>? properties = null, string failure = "Failed to create new KafkaAdminClient")
     {
         string option = line.AtMostOneOf("bootstrap-server", "bootstrap-controller") ?? "bootstrap-server";
         UsesControllers = option == "bootstrap-controller";
         string servers = string.Join(',', line.Required(option).Split(',', StringSplitOptions.TrimEntries).Select(AddressOf));
-        Properties = ToolProperties.ForClient(properties ?? ToolProperties.Read(line, "command-config"));
+        properties ??= ToolProperties.Read(line, "command-config");
+        sockets = new SocketTransport { OutgoingSendBufferBytes = properties.TakeNumber<int>("send.buffer.bytes") ?? 0 };
+        bool waitsForNames = properties.TakeNumber<long>("bootstrap.resolve.timeout.ms") > 0;
+        Properties = ToolProperties.ForClient(properties);
+        ClientOptions defaults = OptionsFor(servers, waitsForNames, failure) with
+        {
+            ClientId = "adminclient-1",
+            MetricsPush = false,
+            LoggerFactory = new LineLogger(LogLevel.Warning, Time, Console.Error),
+        };
         try
         {
-            ClientOptions defaults = ClientOptions.For(servers) with
-            {
-                ClientId = "adminclient-1",
-                MetricsPush = false,
-                LoggerFactory = new LineLogger(LogLevel.Warning, Time, Console.Error),
-            };
-            Client = KafkaClient.Create(Properties.ApplyTo(defaults));
+            Client = KafkaClient.CreateOn(sockets, Properties.ApplyTo(defaults));
         }
         catch (FormatException e)
         {
@@ -132,6 +139,22 @@ internal sealed class ToolCluster : IAsyncDisposable
             var address => address,
         };
 
+    private ClientOptions OptionsFor(string servers, bool waitsForNames, string failure)
+    {
+        try
+        {
+            var options = ClientOptions.For(servers);
+            // Otherwise the console producer would report each record for a misspelled host after a minute, and exit with 0.
+            return waitsForNames || options.BootstrapServers.Any(each => sockets.AddressesOf(HostAndPort.Parse(each).Host).Count > 0)
+                ? options
+                : throw new FormatException($"No resolvable bootstrap urls given in bootstrap.servers: {servers}");
+        }
+        catch (FormatException e)
+        {
+            throw JavaException.General(failure, JavaException.InvalidSetting(e.Message).Text);
+        }
+    }
+
     private Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> attempt) =>
         Client.Cluster.Retries.RunAsync("the cluster", Client.Cluster.Options.OperationTimeout, attempt, CancellationToken.None);
 
@@ -145,6 +168,6 @@ internal sealed class ToolCluster : IAsyncDisposable
                 ?? throw new KafkaTimeoutException("the KRaft quorum has no active controller");
         });
         await Client.DisposeAsync();
-        Client = KafkaClient.Create(Client.Cluster.Options with { BootstrapServers = [$"{new HostAndPort(active.Host, active.Port)}"] });
+        Client = KafkaClient.CreateOn(sockets, Client.Cluster.Options with { BootstrapServers = [$"{new HostAndPort(active.Host, active.Port)}"] });
     }
 }

@@ -10,7 +10,8 @@ internal sealed class ToolUsageException(string message) : Exception(message);
 /// <summary>Represents a parsed command line. Options are looked up by their first spelling.</summary>
 /// <remarks>
 /// System.CommandLine does not have the grammar that scripts rely on. Kafka's tools take one dash for two, and tolerate stray words. The
-/// tools with subcommands refuse stray words, but take abbreviations and the last of repeated values.
+/// tools with subcommands refuse stray words, but take abbreviations, joined letters such as <c>-gtID</c>, arguments from
+/// <c>@FILE</c>, and the last of repeated values.
 /// </remarks>
 internal sealed class ToolLine
 {
@@ -26,7 +27,7 @@ internal sealed class ToolLine
         known = [.. tool.Options, new("help|h", "")];
         if (!HasCommands)
             known.Add(new("version", ""));
-        Queue<string> rest = new(args);
+        Queue<string> rest = new(tool.ReadsArgumentFiles ? args.SelectMany(Expand) : args);
         while (rest.TryDequeue(out string? word) && word != "--")
         {
             if (word is ['-', _, ..])
@@ -121,6 +122,9 @@ internal sealed class ToolLine
 
     private static string Dashed(string[] names) => string.Join(", ", names.Select(static name => $"--{name}"));
 
+    private static string[] Expand(string word) =>
+        word is ['@', .. var path] ? ToolProperties.ReadText(path).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) : [word];
+
     private void ReadWord(string word)
     {
         words.Add(word);
@@ -135,6 +139,14 @@ internal sealed class ToolLine
 
     private void ReadOption(string word, Queue<string> rest)
     {
+        if (HasCommands && word is ['-', var letter, not '=', ..] && known.Find(each => each.Names.Contains($"{letter}")) is { } joined)
+        {
+            given.Add((joined.Names[0], joined.Value is null ? null : word[2..]));
+            if (joined.Value is null)
+                ReadOption($"-{word[2..]}", rest);
+            return;
+        }
+
         string[] parts = word[(word[1] == '-' ? 2 : 1)..].Split('=', 2);
         ToolOption option = Find(parts[0]);
         string? value = parts is [_, var attached] ? attached : null;

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Numerics;
 using Moldau.Broker.Configuration;
 using Moldau.Client;
 using Moldau.Hosting;
@@ -24,7 +26,16 @@ internal static class ToolProperties
             throw JavaException.IllegalArgument($"{line.Text(fileOption)}: {e.Message}");
         }
 
-        foreach (string[] pair in (pairOption is null ? [] : line.All(pairOption)).Select(static each => each.Split('=', 2)))
+        foreach ((string key, string value) in pairOption is null ? [] : Pairs(line, pairOption))
+            all[key] = value;
+        return all;
+    }
+
+    /// <summary>Returns the pairs of a repeatable option. The last value of a key counts, and a key alone has an empty value.</summary>
+    public static Dictionary<string, string> Pairs(ToolLine line, string option)
+    {
+        Dictionary<string, string> all = [];
+        foreach (string[] pair in line.All(option).Select(static each => each.Split('=', 2)))
             all[pair[0]] = pair is [_, var value] ? value : "";
         return all;
     }
@@ -38,6 +49,12 @@ internal static class ToolProperties
 
     public static bool? TakeFlag(this Dictionary<string, string> properties, string key) =>
         properties.Take(key)?.Trim().Equals("true", StringComparison.OrdinalIgnoreCase);
+
+    public static T? TakeNumber<T>(this Dictionary<string, string> properties, string key)
+        where T : struct, IBinaryInteger<T> =>
+        properties.Take(key) is not { } text ? null
+        : T.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out T number) ? number
+        : throw JavaException.InvalidSetting($"Invalid value {text} for configuration {key}: expected a whole number");
 
     public static void WarnOfUnused(IReadOnlyCollection<string> keys)
     {

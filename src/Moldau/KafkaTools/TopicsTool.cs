@@ -109,6 +109,8 @@ internal sealed class TopicsTool(ToolLine line, ToolCluster cluster)
             throw JavaException.IllegalArgument($"The replication factor must be between 1 and {short.MaxValue} inclusive");
         if (partitions < 1)
             throw JavaException.IllegalArgument("The partitions must be greater than 0");
+        if (name.Length == 0)
+            throw JavaException.Of(ErrorCode.InvalidTopicException, "The given topic name '' cannot be represented in a request.");
         await cluster.ConnectAsync("createTopics");
         TopicCreation result = (await cluster.Admin.Topics.CreateAsync([topic]))[0];
         if (result.Error == ErrorCode.TopicAlreadyExists && line.Has("if-not-exists"))

@@ -20,6 +20,23 @@ public sealed class KafkaToolTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task The_producer_fails_at_once_if_no_bootstrap_server_resolves()
+    {
+        // A label of more than 63 characters fails without a query to a name server.
+        string server = $"{new string('x', 64)}.invalid:9092";
+        Finished run = await cli.RunWithInputAsync("lost\n", "kafka-console-producer", "--bootstrap-server", server, "--topic", name);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("ConfigException: No resolvable bootstrap urls", run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_option_that_does_not_narrow_the_removal_of_ACLs_is_named()
+    {
+        Finished asked = await RunAsync($"kafka-acls --remove --topic {name} --operation Read");
+        Assert.Contains("--operation has no effect without --allow-principal", asked.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_symbolic_link_selects_the_tool_and_errors_name_the_exception_of_Kafka()
     {
         const string Script = """
@@ -64,6 +81,8 @@ printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN > client.pro
 printf '%s { org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b" user_a="b"; };\n' \
   KafkaServer KafkaClient > jaas.conf
 export KAFKA_OPTS=-Djava.security.auth.login.config=$PWD/jaas.conf
+# Kafka's command does not read the variables of its images.
+export MOLDAU_KAFKA_ENV=true KAFKA_ZOOKEEPER_CONNECT=localhost:2181
 "$0" kafka-storage format -t bW9sZGF1LWNvbXBhdC0wMQ -c server.properties >&2
 "$0" kafka-server-start server.properties --override broker.rack=north >&2 &
 trap 'kill $!; wait' EXIT

@@ -27,10 +27,13 @@ public sealed class ToolComparisonTests : IAsyncDisposable
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task The_tools_agree_on_a_Moldau_broker() => CompareOnAsync(new MoldauProgram(MoldauProgram.BuiltExecutable()));
+    public Task The_tools_agree_on_a_Moldau_broker() => CompareOnAsync(new MoldauProgram(MoldauProgram.BuiltExecutable()), "cluster.lines");
 
     [Fact]
-    public Task The_tools_agree_on_an_Apache_Kafka_broker() => CompareOnAsync(peer);
+    public Task The_tools_agree_on_edge_cases() => CompareOnAsync(new MoldauProgram(MoldauProgram.BuiltExecutable()), "edges.lines");
+
+    [Fact]
+    public Task The_tools_agree_on_an_Apache_Kafka_broker() => CompareOnAsync(peer, "cluster.lines");
 
     [Fact]
     public async Task The_tools_agree_on_log_directories()
@@ -47,6 +50,7 @@ public sealed class ToolComparisonTests : IAsyncDisposable
                 $"log.dirs={node.PathOf("data")}",
             ]
         );
+        File.WriteAllLines(node.PathOf("arguments"), ["--config", node.PathOf("server.properties")]);
         ScriptLine[] script = ScriptLine.Read("storage.lines", new() { ["D"] = node.PathOf("") });
         Finished[] expected = await RunKafkaAsync(script, withServerClasses: true);
         Directory.Delete(node.PathOf("data"), recursive: true);
@@ -83,20 +87,25 @@ public sealed class ToolComparisonTests : IAsyncDisposable
         Assert.True(differences.Count == 0, $"{differences.Count} of {script.Length} lines differ:\n{string.Join('\n', differences)}");
     }
 
-    private async Task CompareOnAsync(NodeProgram program)
+    private async Task CompareOnAsync(NodeProgram program, string file)
     {
         await node.StartAsync(program);
         File.WriteAllText(node.PathOf("impatient.properties"), "request.timeout.ms=500\r\ndefault.api.timeout.ms = 500\r\n");
         File.WriteAllText(node.PathOf("topic.properties"), "cleanup.policy=compact,delete\n");
         File.WriteAllText(node.PathOf("offsets.csv"), "app.events,0,2\n\"orders\",8,99\n");
+        File.WriteAllText(node.PathOf("invalid.properties"), "security.protocol=SOMETIMES\n");
+        File.WriteAllText(node.PathOf("client.properties"), "group.id=fromfile\nauto.offset.reset=earliest\nsend.buffer.bytes=-1\n");
+        File.WriteAllText(node.PathOf("fields.properties"), "parse.key=true\nprint.key=true\nkey.separator=-\n");
         (string broker, string controller) = (node.Node.Setup.Bootstrap, $"127.0.0.1:{node.Node.Setup.Port + 1}");
         ScriptLine[] script = ScriptLine.Read(
-            "cluster.lines",
+            file,
             new()
             {
                 ["BROKER"] = broker,
                 ["CONTROLLER"] = controller,
                 ["DEAD"] = $"127.0.0.1:{FreePorts.NextPair()}",
+                // A label of more than 63 characters fails without a query to a name server.
+                ["UNKNOWN"] = $"{new string('x', 64)}.invalid:9092",
                 ["B"] = $"--bootstrap-server {broker}",
                 ["C"] = $"--bootstrap-controller {controller}",
                 ["D"] = node.PathOf(""),
