@@ -29,7 +29,7 @@ deb() {
   sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$architecture/" \
     -e "s/@SIZE@/$(du -sk --apparent-size "$root" | cut -f 1)/" "$here/deb/control" > "$root/DEBIAN/control"
   install -m 644 "$here/deb/conffiles" "$root/DEBIAN"
-  install -m 755 "$here/deb/postinst" "$here/deb/prerm" "$here/deb/postrm" "$root/DEBIAN"
+  install -m 755 "$here/deb/preinst" "$here/deb/postinst" "$here/deb/prerm" "$here/deb/postrm" "$root/DEBIAN"
   dpkg-deb --root-owner-group -Z"${COMPRESSION:-xz}" --build "$root" "$out/moldau_${version}_$architecture.deb" > "$work/log" || { cat "$work/log" >&2; exit 1; }
 }
 

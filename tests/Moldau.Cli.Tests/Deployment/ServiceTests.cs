@@ -33,13 +33,7 @@ public sealed class ServiceTests(MoldauCli cli)
         string after
     )
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/deb-systemd-invoke"), "not on this machine: deb-systemd-invoke");
-        Directory.CreateDirectory(Path.Join(folder, "systemd", "system"));
-        Write("systemctl", Systemctl);
-        Write("getent", "#!/bin/sh");
-        Write("install", "#!/bin/sh");
-        Write("unit", unit);
-        Write("started", started);
+        Prepare(unit, started);
         (string Stop, string Start, string Argument)[] packages =
         [
             (Read("deb/prerm"), Read("deb/postinst"), "upgrade"),
@@ -60,6 +54,19 @@ public sealed class ServiceTests(MoldauCli cli)
     }
 
     [Theory]
+    [InlineData("$(date +%s)", "active")]
+    [InlineData("$(sed -n 's/^btime //p' /proc/stat)", "inactive")]
+    public async Task An_upgrade_from_a_package_that_records_no_state_restarts_the_service_that_it_has_stopped(string stopTime, string after)
+    {
+        Prepare(unit: "disabled", started: "active");
+        Write("state", "inactive");
+        Write("journalctl", $"#!/bin/sh\nfor word; do case $word in @*) [ {stopTime} -lt ${{word#@}} ] || echo Stopped ;; esac; done");
+        await RunAsync(Read("deb/preinst"), "upgrade");
+        await RunAsync(Read("deb/postinst"), "configure");
+        Assert.Equal(after, State());
+    }
+
+    [Theory]
     [InlineData("$(stat -Lc %d:%i /proc/self/fd/2)", "<3>moldau: ")]
     [InlineData("1:1", "moldau: ")]
     public async Task A_fatal_message_has_its_priority_only_in_the_journal(string stream, string start)
@@ -72,6 +79,17 @@ public sealed class ServiceTests(MoldauCli cli)
     private static string Read(string file) => File.ReadAllText(Path.Join(RepositoryFolder.Root, "deploy", "packages", file));
 
     private static string OfRpm(string section) => Read("moldau.spec").Split($"\n%{section}\n")[1].Split("\n%")[0];
+
+    private void Prepare(string unit, string started)
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/deb-systemd-invoke"), "not on this machine: deb-systemd-invoke");
+        Directory.CreateDirectory(Path.Join(folder, "systemd", "system"));
+        Write("systemctl", Systemctl);
+        Write("getent", "#!/bin/sh");
+        Write("install", "#!/bin/sh");
+        Write("unit", unit);
+        Write("started", started);
+    }
 
     private string State() => File.ReadAllText(Path.Join(folder, "state")).Trim();
 
