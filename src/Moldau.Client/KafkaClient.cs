@@ -49,11 +49,7 @@ public sealed class KafkaClient : IAsyncDisposable
 #pragma warning restore RS0030
         KafkaClient? client = null;
         // An unhandled exception in a loop is a bug in the client. It closes the client, but not the process of the application.
-        client = new KafkaClient(
-            options,
-            sockets,
-            new ThreadPoolScheduler(time, (loop, failure) => client!.cluster.Fail(loop, failure))
-        );
+        client = new KafkaClient(options, sockets, new ThreadPoolScheduler(time, (loop, failure) => client!.cluster.Fail(loop, failure)));
         return client;
     }
 

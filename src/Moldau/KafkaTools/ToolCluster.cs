@@ -25,7 +25,11 @@ internal sealed class ToolCluster : IAsyncDisposable
 
     /// <summary>Initializes the client without connecting.</summary>
     /// <param name="failure">Kafka's message if it cannot create the client of the tool.</param>
-    public ToolCluster(ToolLine line, Dictionary<string, string>? properties = null, string failure = "Failed to create new KafkaAdminClient")
+    public ToolCluster(
+        ToolLine line,
+        Dictionary<string, string>? properties = null,
+        string failure = "Failed to create new KafkaAdminClient"
+    )
     {
         string option = line.AtMostOneOf("bootstrap-server", "bootstrap-controller") ?? "bootstrap-server";
         UsesControllers = option == "bootstrap-controller";
@@ -168,6 +172,12 @@ internal sealed class ToolCluster : IAsyncDisposable
                 ?? throw new KafkaTimeoutException("the KRaft quorum has no active controller");
         });
         await Client.DisposeAsync();
-        Client = KafkaClient.CreateOn(sockets, Client.Cluster.Options with { BootstrapServers = [$"{new HostAndPort(active.Host, active.Port)}"] });
+        Client = KafkaClient.CreateOn(
+            sockets,
+            Client.Cluster.Options with
+            {
+                BootstrapServers = [$"{new HostAndPort(active.Host, active.Port)}"],
+            }
+        );
     }
 }

@@ -56,7 +56,10 @@ public sealed class ServiceTests(MoldauCli cli)
     [Theory]
     [InlineData("$(date +%s)", "active")]
     [InlineData("$(sed -n 's/^btime //p' /proc/stat)", "inactive")]
-    public async Task An_upgrade_from_a_package_that_records_no_state_restarts_the_service_that_it_has_stopped(string stopTime, string after)
+    public async Task An_upgrade_from_a_package_that_records_no_state_restarts_the_service_that_it_has_stopped(
+        string stopTime,
+        string after
+    )
     {
         Prepare(unit: "disabled", started: "active");
         Write("state", "inactive");
