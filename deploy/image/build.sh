@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the drop-in image moldau-kafka with Docker or Podman. Arguments are options of `docker build`.
+# Builds the drop-in image moldau-kafka and its two variants with Docker or Podman. Arguments are options of `docker build`.
 #
 #   deploy/image/build.sh [--build-arg BASE=IMAGE] [OPTION...]
 #
@@ -31,6 +31,15 @@ dotnet run --file "$deploy/packages/BillOfMaterials.cs" -- notices "$context/app
 # The minimal image leaves this folder in the published one. It would replace the mode that layout.sh sets.
 rm -rf "$context/app/data"
 chmod -R u=rwX,go=rX "$context"
+
+build() {
+  name=$1
+  shift
+  "$ENGINE" build --platform $platform --build-arg "VERSION=$version" -f "$context/Containerfile" \
+    -t "$name:$version" -t "$name:latest" "$@" "$context"
+}
+# The three share their layers. moldau-kafka is last, so that it keeps a name that the caller gives with -t.
+build moldau-for-bitnami-kafka --build-arg WORKING_DIRECTORY=/ --build-arg USER_ID=1001 "$@"
 # Testcontainers for .NET chooses its start script by the word "apache" in the name of an image.
-"$ENGINE" build --platform $platform --build-arg "VERSION=$version" -f "$context/Containerfile" \
-  -t "moldau-kafka:$version" -t moldau-kafka:latest -t "moldau-for-apache-kafka:$version" -t moldau-for-apache-kafka:latest "$@" "$context"
+build moldau-for-apache-kafka --build-arg WORKING_DIRECTORY=/ "$@"
+build moldau-kafka "$@"

@@ -6,6 +6,7 @@ link() { mkdir -p "${2%/*}/" && ln -sfn "$1" "$2"; }
 
 link /app/moldau /usr/bin/moldau
 link $own/cub /usr/bin/cub
+link $own/cub /usr/bin/ub
 link $own/zookeeper-server-start /usr/bin/zookeeper-server-start
 for folder in /usr/bin /opt/kafka/bin /opt/bitnami/kafka/bin; do
   for name in topics console-producer console-consumer consumer-groups configs acls get-offsets broker-api-versions cluster \
@@ -13,7 +14,10 @@ for folder in /usr/bin /opt/kafka/bin /opt/bitnami/kafka/bin; do
     link /app/moldau $folder/kafka-$name
     link /app/moldau $folder/kafka-$name.sh
   done
+  link $own/kafka-run-class $folder/kafka-run-class
+  link $own/kafka-run-class $folder/kafka-run-class.sh
 done
+link $own/bitnami-setup /opt/bitnami/scripts/kafka/setup.sh
 for path in /etc/kafka/docker/run /opt/bitnami/scripts/kafka/run.sh /run.sh; do link $own/run $path; done
 for path in /__cacert_entrypoint.sh /opt/bitnami/scripts/kafka/entrypoint.sh /entrypoint.sh; do link $own/entrypoint $path; done
 # Scripts for cp-kafka expect sh to be bash.
@@ -21,6 +25,9 @@ link "$BASH" /bin/sh
 
 for folder in /opt/kafka/config /opt/kafka/config/kraft /etc/kafka /etc/kafka/kraft; do
   install -D -m 666 /usr/share/moldau/server.properties $folder/server.properties
+done
+for folder in /opt/kafka/config /etc/kafka /opt/bitnami/kafka/config; do
+  install -D -m 666 -t $folder /usr/share/moldau/{producer,consumer}.properties
 done
 # Outside kraft/, these are the files of Kafka 4, which are formatted with --standalone.
 sed -i 's/quorum.voters=1@/quorum.bootstrap.servers=/' /opt/kafka/config/server.properties /etc/kafka/server.properties

@@ -1,7 +1,7 @@
 # As people write it for apache/kafka, but for the image.
 services:
   kafka:
-    image: moldau-kafka
+    image: moldau-for-apache-kafka
     ports: ["127.0.0.1:9092:9092"]
     volumes: ["data:/var/lib/kafka/data"]
     environment:
@@ -15,13 +15,13 @@ services:
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
       KAFKA_LOG_DIRS: /var/lib/kafka/data
     healthcheck:
-      test: /opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092 > /dev/null
+      test: netstat -ltn | grep -q :9092 && ./opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092 > /dev/null
       interval: 5s
       timeout: 60s
       retries: 60
 
   init:
-    image: moldau-kafka
+    image: moldau-for-apache-kafka
     depends_on:
       kafka: {condition: service_healthy}
     entrypoint: [/bin/sh, -ec]
@@ -29,6 +29,7 @@ services:
       - |
         /opt/kafka/bin/kafka-topics.sh --bootstrap-server kafka:29092 --create --if-not-exists --topic orders --partitions 3 --replication-factor 1
         echo from init | /opt/kafka/bin/kafka-console-producer.sh --bootstrap-server kafka:29092 --topic orders
+        /opt/kafka/bin/kafka-run-class.sh org.apache.kafka.tools.GetOffsetShell --bootstrap-server kafka:29092 --topic orders | grep :1
 
 volumes:
   data:

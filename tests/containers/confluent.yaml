@@ -15,9 +15,10 @@ services:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:29092,HOST://localhost:9092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_MOLDAU_REGISTRY_LISTENER: 127.0.0.1:8081
       KAFKA_JMX_HOSTNAME: localhost
     healthcheck:
-      test: nc -z localhost 9092 && kafka-cluster cluster-id --bootstrap-server localhost:9092
+      test: nc -z localhost 9092 && kafka-cluster cluster-id --bootstrap-server localhost:9092 && cub sr-ready 127.0.0.1 8081 30
       interval: 5s
       timeout: 60s
       retries: 60

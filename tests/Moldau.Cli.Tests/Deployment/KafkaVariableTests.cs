@@ -413,6 +413,17 @@ public sealed class KafkaVariableTests
     }
 
     [Fact]
+    public void The_default_file_of_Apaches_image_applies_only_without_other_keys()
+    {
+        container.Files[ApacheRules.DefaultFile] = "num.partitions=5";
+        Assert.Equal("5", Load("KAFKA_HEAP_OPTS=-Xmx1G").Options.Values.Given["num.partitions"]);
+
+        NodeConfiguration withVariables = Load(Apache);
+        Assert.DoesNotContain("num.partitions", withVariables.Options.Values.Given.Keys);
+        Assert.Contains(withVariables.Warnings, static each => each.StartsWith(ApacheRules.DefaultFile, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_folder_that_is_mounted_for_Bitnamis_image_stands_for_that_of_its_configuration()
     {
         const string Jaas =

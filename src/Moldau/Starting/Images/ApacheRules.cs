@@ -8,6 +8,9 @@ internal static partial class ApacheRules
     /// <summary>The properties file that the user may mount.</summary>
     public const string MountedFile = "/mnt/shared/config/server.properties";
 
+    /// <summary>The properties file of a container without variables, over which users mount their own.</summary>
+    public const string DefaultFile = "/etc/kafka/docker/server.properties";
+
     /// <summary>The cluster id without <c>CLUSTER_ID</c>.</summary>
     public const string DefaultClusterId = "5L6g3nShT-eMCtK--X86sw";
 

@@ -49,7 +49,7 @@ internal sealed class KafkaEnvironment
         variables.Take("KAFKA_ENABLE_KRAFT");
         if (bitnami is null)
         {
-            ReadMounted(ApacheRules.MountedFile, replacesVariables: false);
+            ReadApacheFiles();
             ApacheRules.Apply(variables);
         }
         else if (!ReadMounted(BitnamiRules.MountedPath(variables, "server.properties"), replacesVariables: true))
@@ -163,6 +163,17 @@ internal sealed class KafkaEnvironment
     {
         HashSet<string> words = [.. message.Split([' ', ':', ',', ';', '\n', '=']).Select(static word => word.TrimEnd('.', '?'))];
         return string.Join(", ", settings.Where(each => words.Contains(each.Key)).Select(static each => each.Origin).Distinct());
+    }
+
+    private void ReadApacheFiles()
+    {
+        ReadMounted(ApacheRules.MountedFile, replacesVariables: false);
+        if (!variables.Settings.Any(static each => KafkaVariables.IsKey(each.Key)))
+            ReadMounted(ApacheRules.DefaultFile, replacesVariables: false);
+        else if (variables.Sources.File(ApacheRules.DefaultFile) is not null)
+            variables.Warnings.Add(
+                $"{ApacheRules.DefaultFile} is ignored, because other keys are given. Mount it at {ApacheRules.MountedFile}"
+            );
     }
 
     private bool ReadMounted(string path, bool replacesVariables)

@@ -20,7 +20,7 @@ internal static partial class VolumeChecks
         if (FindUnwritable(Path.Join(node.MetadataLogDir, "__cluster_metadata-0")) is not { } folder)
             return;
         string remedy = ImageDefaults.IsDropIn(sources)
-            ? "Any user can write to a new volume at /var/lib/kafka/data"
+            ? "The image moldau-for-bitnami-kafka runs as 1001. Any user can write to a new volume at /var/lib/kafka/data"
             : "The image's own user can write to a new volume at /app/data. The image moldau-kafka has Kafka's directories, for any user";
         throw new ConfigException(
             "log.dirs",

@@ -27,6 +27,20 @@ public sealed class SingleContainerTests(ContainerEngine engine, MoldauCli cli)
     }
 
     [Fact]
+    public async Task The_variant_for_Bitnami_continues_a_volume_of_the_user_1001()
+    {
+        await engine.BeginAsync();
+        await StartNodeAsync("--volume=data:/bitnami/kafka", "--user=1001", "moldau-kafka");
+        await ProduceAsync("kept");
+        await PodmanAsync("rm", "--force", "--time=120", "node");
+
+        Finished refused = await TryAsync("run", "--rm", "--volume=data:/bitnami/kafka", "moldau-kafka");
+        Assert.Contains("The image moldau-for-bitnami-kafka runs as 1001", refused.Errors, StringComparison.Ordinal);
+        await StartNodeAsync("--volume=data:/bitnami/kafka", "moldau-for-bitnami-kafka");
+        Assert.Equal(["kept"], await ConsumeAsync());
+    }
+
+    [Fact]
     public async Task The_log_and_the_doctor_report_a_volume_that_stays_empty()
     {
         await engine.BeginAsync();
