@@ -32,14 +32,9 @@ dotnet run --file "$deploy/packages/BillOfMaterials.cs" -- notices "$context/app
 rm -rf "$context/app/data"
 chmod -R u=rwX,go=rX "$context"
 
-build() {
-  name=$1
-  shift
-  "$ENGINE" build --platform $platform --build-arg "VERSION=$version" -f "$context/Containerfile" \
+# The three share their layers. moldau-kafka is last, so that it keeps a name that the caller gives with -t. Testcontainers for .NET
+# chooses its start script by the word "apache" in the name of an image.
+for name in moldau-for-bitnami-kafka moldau-for-apache-kafka moldau-kafka; do
+  "$ENGINE" build --platform $platform --build-arg "VERSION=$version" -f "$context/Containerfile" --target $name \
     -t "$name:$version" -t "$name:latest" "$@" "$context"
-}
-# The three share their layers. moldau-kafka is last, so that it keeps a name that the caller gives with -t.
-build moldau-for-bitnami-kafka --build-arg WORKING_DIRECTORY=/ --build-arg USER_ID=1001 "$@"
-# Testcontainers for .NET chooses its start script by the word "apache" in the name of an image.
-build moldau-for-apache-kafka --build-arg WORKING_DIRECTORY=/ "$@"
-build moldau-kafka "$@"
+done
