@@ -161,7 +161,7 @@ public sealed class ScrubCommandTests(MoldauCli cli)
             new(new("orders", number), "/data", new(Hold.ForOperator, "1a"), "it is old", [], HasOthers: false);
         report.Add([Held(0), Held(1)]);
 
-        (Finding finding, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.PartitionHeld, ["orders-0 and orders-1", "it is old"]);
+        (Finding finding, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.PartitionHeld, ["orders-0, orders-1", "it is old"]);
 
         Assert.Equal(Severity.Critical, finding.Severity);
         Assert.Contains("moldau.recovery.accept.loss=orders-0@1a", Assert.Single(finding.Remedies).Text, StringComparison.Ordinal);
