@@ -51,7 +51,11 @@ internal static class FaultModel
         {
             Tests = typeof(Clusters.RackConsumerTests),
         },
-        new(Tolerated, "Nodes return with each other's addresses, and DNS follows later", "Each connection between nodes checks which node has answered. A client that does not check (KIP-1242), such as the .NET client, has to reconnect.")
+        new(
+            Tolerated,
+            "Nodes return with each other's addresses, and DNS follows later",
+            "Each connection between nodes checks which node has answered. A client that does not check (KIP-1242), such as the .NET client, has to reconnect."
+        )
         {
             Play = static run => run.Machines.SwapAddressesAsync(),
             Tests = typeof(Outages.AddressTests),
