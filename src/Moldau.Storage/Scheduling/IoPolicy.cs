@@ -37,6 +37,9 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
     private const double SnapshotShare = 0.1,
         SnapshotOperations = 8;
 
+    // The share of the bandwidth for the scrubber while writes queue for it, and of the time for which it may make them queue.
+    private const double ScrubShare = 0.05;
+
     /// <summary>Gets the bytes that may be appended and not be durable before producers wait.</summary>
     public int BacklogBytes => BytesIn(Math.Max(BacklogSeconds, 8 * Latency), 2 * MiB, 128 * MiB);
 
@@ -67,6 +70,13 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
 
     /// <summary>Gets the size of a journal file that bounds the time of a replay.</summary>
     public int JournalFileBytesMax => BytesIn(ReplaySeconds, 128 * MiB, 512 * MiB);
+
+    /// <summary>
+    /// Gets the most that a scheduled scrub may read. Its one read in flight would take half of a saturated volume from the producers, for
+    /// the whole pass.
+    /// </summary>
+    public long ScrubBytesPerSecond =>
+        Volume.BandwidthSaturation > ScrubShare ? Math.Max(1, (long)(ScrubShare * Volume.BytesPerSecond)) : long.MaxValue;
 
     private bool IsLocal => Latency < 4 * FlushSeconds;
 

@@ -135,7 +135,7 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
         savedMs = directory.UptimeMs;
         while (position is not null && !IsInterrupted())
         {
-            long rate = requested?.BytesPerSecond ?? Options.BytesPerSecond,
+            long rate = requested?.BytesPerSecond ?? Math.Min(Options.BytesPerSecond, directory.Io.Policy.ScrubBytesPerSecond),
                 beganMs = directory.UptimeMs,
                 spent = 0;
             // A step has one operation in flight, however large it is.

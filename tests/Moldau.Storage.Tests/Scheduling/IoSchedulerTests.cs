@@ -70,6 +70,21 @@ public sealed class IoSchedulerTests : ILogListener
         });
 
     [Fact]
+    public void The_scrubber_yields_while_writes_queue_for_the_bandwidth() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            long endMs = store.NowMs + 12_000;
+            Task writing = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => WriteUntilAsync(log, 500_000, endMs)));
+            await store.Pass(TimeSpan.FromSeconds(8));
+            store.Logs.Scrubber.Start();
+            store.Logs.Scrubber.StartPass();
+            await writing;
+
+            Assert.InRange(store.Logs.Scrubber.Progress[0].BytesDone / 4 / volume.BytesPerSecond, 0.01, 0.1);
+        });
+
+    [Fact]
     public void Overload_is_no_hang_and_does_not_hold_up_the_metadata_log() =>
         Run(async () =>
         {
