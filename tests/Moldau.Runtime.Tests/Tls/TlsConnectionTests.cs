@@ -146,8 +146,8 @@ public sealed class TlsConnectionTests : IDisposable
         (TlsConnection client, TlsConnection server) = await ConnectAsync();
         await client.SendAsync([new WireSegment(new byte[40_000])], Token);
         await ReceiveAsync(server, 40_000);
-        // The send that fails below finds its buffer in the pool.
-        buffers.Rent(1).Dispose();
+        // The send that fails below finds its buffer in the pool. This may be a socket thread, which would keep the buffer for itself.
+        await Task.Run(() => buffers.Rent(1).Dispose(), Token);
         ValueTask wait = server.WaitReadableAsync(Token);
         long idle = buffers.IdleBytes;
         server.Abort();
