@@ -397,7 +397,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         await admin.ActAsync("add-permission", ("user", "ada"), ("operation", "read"), ("resource", "topic:sorted-b"));
         await admin.ActAsync("add-permission", ("user", "zoe"), ("operation", "read"), ("resource", "topic:sorted-a"));
 
-        string page = await admin.PageAsync($"users{PageText.LinkTo(await admin.PageAsync("users"), "On")}");
+        string page = await admin.PageAsync($"users{PageText.LinkTo(await admin.PageAsync("users"), "Resource")}");
         Assert.Equal(
             ["User:zoe", "User:ada"],
             PageText.Rows(page).Where(static row => row is [_, _, "topic:sorted-a" or "topic:sorted-b", ..]).Select(static row => row[0])
