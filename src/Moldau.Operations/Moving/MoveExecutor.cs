@@ -124,7 +124,7 @@ internal sealed class MoveExecutor(IClusterAccess cluster, BalancePlan plan, IRe
         return true;
     }
 
-    /// <summary>Takes back moves in progress, whoever has started them.</summary>
+    /// <summary>Cancels moves in progress, also those that other clients have started.</summary>
     public static async Task<IReadOnlyList<PartitionResult>> CancelAsync(IClusterAccess cluster, IEnumerable<TopicPartition> partitions)
     {
         Dictionary<TopicPartition, IReadOnlyList<int>?> targets = partitions.ToDictionary(
