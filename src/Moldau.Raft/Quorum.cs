@@ -41,6 +41,9 @@ internal sealed class Quorum
 
     public RaftOptions Options { get; }
 
+    /// <summary>Gets or sets how long another voter is expected to take for a write of its election state.</summary>
+    public long ElectionWriteMs { get; set; }
+
     public LogState Log { get; }
 
     public VoterHistory Voters { get; }

@@ -274,9 +274,14 @@ public sealed class RaftCore
 
     /// <summary>
     /// Called after effects with a <see cref="PersistElection"/>. The requests of the new role have waited for that write, so its time does
-    /// not count against the other replicas. Otherwise every election on slow volumes would time out.
+    /// not count against the other replicas. Their own writes are expected to take as long, but no longer than a request may. Otherwise
+    /// elections on slow volumes would time out, or depose their winners.
     /// </summary>
-    public void ElectionPersisted(long tookMs) => quorum.Role.Postpone(tookMs);
+    public void ElectionPersisted(long tookMs)
+    {
+        quorum.ElectionWriteMs = Math.Min(tookMs, quorum.Options.RequestTimeoutMs);
+        quorum.Role.Postpone(tookMs + quorum.Role.AwaitedWrites * quorum.ElectionWriteMs);
+    }
 
     /// <summary>Called when a snapshot of this replica's state machine is on disk.</summary>
     public void SnapshotCreated(OffsetAndEpoch id) => quorum.Log.AddSnapshot(id);

@@ -64,7 +64,7 @@ internal sealed class VoteProtocol(Quorum quorum, LeaderDiscovery discovery)
                 if (candidate.Tally.IsGranted)
                     quorum.BecomeLeader(candidate);
                 else if (candidate.Tally.IsRejected)
-                    candidate.BackOff(quorum.NowMs + quorum.ElectionBackoffMs(candidate.Retries));
+                    candidate.BackOff(quorum.NowMs + quorum.ElectionWriteMs + quorum.ElectionBackoffMs(candidate.Retries));
                 break;
             case CandidateRole { IsBackingOff: true } late:
                 late.Tally.Record(voterId, response.Granted);

@@ -18,6 +18,9 @@ internal sealed class CandidateRole(int epoch, ReplicaKey local, VoteTally tally
 
     public override long DeadlineMs => deadlineMs;
 
+    // A voter's, and then the winner's if that is another candidate. The pause after a rejection includes the winner's write, too.
+    public override int AwaitedWrites => 2;
+
     public void BackOff(long untilMs)
     {
         IsBackingOff = true;

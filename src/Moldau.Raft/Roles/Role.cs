@@ -21,6 +21,9 @@ internal abstract class Role(RaftRole kind, int epoch)
     /// <summary>Gets when <see cref="RaftCore.Tick"/> must be called for this role.</summary>
     public abstract long DeadlineMs { get; }
 
+    /// <summary>Gets how many election states other replicas write, one after another, before this role learns who has won.</summary>
+    public virtual int AwaitedWrites => 0;
+
     /// <summary>Gets the state to persist.</summary>
     public ElectionState Election => new(Epoch, LeaderId, Voted);
 

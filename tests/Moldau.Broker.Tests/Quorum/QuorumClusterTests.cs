@@ -58,6 +58,25 @@ public sealed class QuorumClusterTests
         Assert.All(cluster.Running, static voter => Assert.Equal(6, QuorumCluster.TopicsOf(voter).Count()));
     }
 
+    // A voter that has voted waits for the winner, who writes its own state before it says that it leads.
+    [Theory]
+    [InlineData(20)]
+    [InlineData(21)]
+    [InlineData(22)]
+    [InlineData(23)]
+    public void Three_voters_on_slow_volumes_do_not_depose_the_winner_of_an_election(ulong seed)
+    {
+        using var cluster = new QuorumCluster(seed);
+        cluster.Commit(0, 5);
+        foreach (QuorumVoter voter in cluster.Running)
+            cluster.MachineOf(voter.Id).Disk.Volume = new SimulatedVolume { Latency = TimeSpan.FromMilliseconds(200) };
+        int epoch = cluster.Leader!.Raft.Status.Epoch;
+        cluster.Leader.Raft.Resign(epoch);
+        cluster.WaitFor(() => cluster.Leader?.Raft.Status.Epoch > epoch);
+        cluster.Commit(5, 1);
+        Assert.Equal(epoch + 1, cluster.Leader.Raft.Status.Epoch);
+    }
+
     [Theory]
     [InlineData(7)]
     [InlineData(8)]
