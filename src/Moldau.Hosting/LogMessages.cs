@@ -16,4 +16,11 @@ internal static partial class LogMessages
 
     [LoggerMessage(443, LogLevel.Information, "On node {NodeId}, {Reason}")]
     public static partial void ServiceOff(this ILogger logger, int nodeId, string reason);
+
+    [LoggerMessage(
+        444,
+        LogLevel.Warning,
+        "Could not check whether the original of this node's data still runs at {Host}:{Port}: {Reason}. If it does, stop this node"
+    )]
+    public static partial void OriginalNotRuledOut(this ILogger logger, string host, int port, string reason);
 }

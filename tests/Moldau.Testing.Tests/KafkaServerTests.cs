@@ -118,6 +118,20 @@ public sealed class KafkaServerTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    public async Task A_moved_node_says_so_if_it_cannot_tell_what_runs_at_its_old_address()
+    {
+        var options = new KafkaServerOptions { DataDirectory = folder, Listen = "127.0.0.1:0" };
+        await using (await KafkaServer.StartAsync(options, Cancellation)) { }
+        using var nothing = new PortReservation();
+        await using var relay = new SlowRelay(nothing.Port, TimeSpan.Zero);
+        await File.WriteAllTextAsync(Path.Combine(folder, "moldau-address"), $"127.0.0.1:{relay.Port}", Cancellation);
+
+        using var log = new OutputLog(output);
+        await using KafkaServer moved = await KafkaServer.StartAsync(options with { LoggerFactory = log }, Cancellation);
+        Assert.Single(log.Lines, line => line.Contains($"still runs at 127.0.0.1:{relay.Port}: ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_server_without_a_folder_is_refused() =>
         Assert.Equal(
             "set DataDirectory, the folder for the data",

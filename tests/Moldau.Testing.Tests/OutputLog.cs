@@ -8,6 +8,8 @@ internal sealed class OutputLog(ITestOutputHelper output) : ILoggerFactory
 {
     private readonly ConcurrentQueue<string> lines = new();
 
+    public IEnumerable<string> Lines => lines;
+
     public ILogger CreateLogger(string categoryName) => new Category(this, categoryName);
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();

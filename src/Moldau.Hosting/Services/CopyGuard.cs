@@ -148,8 +148,15 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
             await using IConnection accepted = await context.Node.Transport.ConnectAsync(host, port, timeout.Token);
             return true;
         }
-        catch (Exception absent) when (absent is IOException or OperationCanceledException)
+        catch (IOException failure)
         {
+            if (!ConnectionRefusal.IsCauseOf(failure))
+                context.Logger.OriginalNotRuledOut(host, port, failure.Message);
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            context.Logger.OriginalNotRuledOut(host, port, $"no connection within {(int)ConnectTime.TotalSeconds} s");
             return false;
         }
     }
@@ -192,6 +199,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
                         or OperationCanceledException
             )
         {
+            context.Logger.OriginalNotRuledOut(host, port, silent.Message);
             return false;
         }
         finally
