@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.Text;
 using Moldau.Client;
 using Moldau.Client.Admin;
@@ -107,32 +106,14 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
         return values;
     }
 
-    private async Task<string> BuildAsync(string release)
+    private static async Task<string> BuildAsync(string release)
     {
-        string root = RepositoryFolder.Root,
-            folder = Directory.CreateDirectory(cli.PathOf(release)).FullName,
-            program = Path.Combine(root, "artifacts", $"release-{release}", "moldau"),
-            archive = Path.Combine(folder, "sources.tar");
-        if (File.Exists(program))
-            return program;
-        Finished archived = await ChildProcess.RunAsync(
-            "git",
-            ["-C", root, "archive", "-o", archive, release, "src", ":(glob)*.*"],
-            token: Token
+        string script = Path.Combine(RepositoryFolder.Root, "tests", "earlier-release.sh");
+        Finished built = await ChildProcess.RunAsync(script, [release, "src/Moldau"], timeout: TimeSpan.FromMinutes(15), token: Token);
+        Assert.SkipWhen(
+            built.Errors.Contains("lacks the release", StringComparison.Ordinal),
+            $"commit {release} is not on this machine: the clone lacks its history"
         );
-        Assert.SkipWhen(archived.ExitCode != 0, $"commit {release} is not on this machine: the clone lacks its history");
-        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: true, Token);
-        string[] build =
-        [
-            "build",
-            Path.Combine(folder, "src", "Moldau"),
-            "-c",
-            "Release",
-            "-o",
-            Path.GetDirectoryName(program)!,
-            "-p:RunAnalyzers=false",
-        ];
-        (await ChildProcess.RunAsync("dotnet", build, timeout: TimeSpan.FromMinutes(15), token: Token)).Succeeded();
-        return program;
+        return Path.Combine(built.Succeeded().Output.Trim(), "moldau");
     }
 }

@@ -54,11 +54,20 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         Assert.Equal(["a", "b"], await WriteAsync(node, "b"));
     }
 
-    /// <summary>If <c>MOLDAU_EARLIER</c> names the executable of a release, that one runs until the store is taken back.</summary>
     [Fact]
-    public async Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command()
+    public Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command() => TakeBackAsync(MoldauCli.Executable);
+
+    [Fact, Trait("category", "long")]
+    public Task A_store_that_an_earlier_release_has_taken_over_is_taken_back()
     {
-        string first = Environment.GetEnvironmentVariable("MOLDAU_EARLIER") ?? MoldauCli.Executable;
+        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
+        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        return TakeBackAsync(earlier);
+    }
+
+    // The first program runs until the store is taken back.
+    private async Task TakeBackAsync(string first)
+    {
         NodeProcess old = await StartAsync("old", BackupIn(Store), first);
         await WriteAsync(old, "a");
         await old.StopAsync();
