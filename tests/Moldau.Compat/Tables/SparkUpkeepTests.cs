@@ -35,7 +35,7 @@ public sealed class SparkUpkeepTests(Lake lake)
         await lake.SqlAsync($"INSERT OVERWRITE DIRECTORY '{place}/{mode}/{Table}/data/stray' USING parquet SELECT 1");
         await WriteAsync(accounts, waves: 3);
 
-        Task upkeep = KeepUpAsync(catalog, DateTimeOffset.UtcNow);
+        Task upkeep = KeepUpAsync(node, catalog, mode, DateTimeOffset.UtcNow);
         do await WriteAsync(accounts, waves: 1);
         while (await Task.WhenAny(upkeep, Task.Delay(TimeSpan.FromSeconds(1), Token)) != upkeep);
         await upkeep;
@@ -69,11 +69,22 @@ public sealed class SparkUpkeepTests(Lake lake)
         }
     }
 
-    /// <param name="catalog">The catalog of the table.</param>
-    /// <param name="idle">A time at which the worker had committed all its files.</param>
-    private async Task KeepUpAsync(string catalog, DateTimeOffset idle)
+    // At the time "idle" the worker had committed all its files.
+    private async Task KeepUpAsync(TableNode node, string catalog, string mode, DateTimeOffset idle)
     {
-        await CompactAsync(catalog);
+        try
+        {
+            await CompactAsync(catalog);
+        }
+        catch (ProgramFailedException conflict)
+            when (mode == "latest" && conflict.Message.Contains("Cannot commit rewrite", StringComparison.Ordinal))
+        {
+            // The worker has replaced rows of the files that Spark has read. The manual advises a pause.
+            await node.User.Admin.PauseAsync(Table, Token);
+            await CompactAsync(catalog);
+            await node.User.Admin.ResumeAsync(Table, Token);
+        }
+
         await CallAsync(catalog, "rewrite_manifests");
         await ExpireAsync(catalog);
         // Otherwise Iceberg accepts no time within the last day.

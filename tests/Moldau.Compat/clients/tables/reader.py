@@ -72,7 +72,8 @@ def main(kind, port):
             try:
                 answer = {"rows": plain(read(json.loads(line)))}
             except Exception:
-                answer = {"error": traceback.format_exc()[:6000]}
+                lines = traceback.format_exc().splitlines()
+                answer = {"error": "\n".join(line for line in lines if not line.startswith("\tat "))[:6000]}
             connection.sendall(json.dumps(answer).encode() + b"\n")
 
 
