@@ -9,7 +9,8 @@ internal sealed partial class AdoptedFolder : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private NodeProcess? _node;
-    private bool _wasKilled;
+    private bool _wasKilled,
+        _hasMoldauRun;
 
     public AdoptedFolder(params (string Key, string Value)[] settings)
     {
@@ -47,9 +48,10 @@ internal sealed partial class AdoptedFolder : IAsyncDisposable
             throw;
         }
 
-        // What Kafka thinks of the files it says while it opens and reads them.
+        // Kafka logs what it thinks of Moldau's files while it opens and reads them.
+        _hasMoldauRun |= program is MoldauProgram;
         string[] complaints =
-            program is KafkaPeer
+            program is KafkaPeer && _hasMoldauRun
                 ?
                 [
                     .. _node

@@ -44,7 +44,7 @@ public sealed class CrashedJournalTests : IAsyncDisposable
         await _folder.RunAsync(_moldau, kill: true, WriteThroughJournalAsync, Token);
         Assert.Contains("the journal has nothing that the segments lack", await VerifyAsync(), StringComparison.Ordinal);
         await _folder.RunAsync(_kafka, kill: false, ReadAndWriteAsync, Token);
-        Assert.Contains("the journal is not replayed into them", await VerifyAsync(), StringComparison.Ordinal);
+        Assert.Contains("the journal is not replayed into logs", await VerifyAsync(), StringComparison.Ordinal);
         await _folder.RunAsync(_moldau, kill: false, ReadAndWriteAsync, Token);
     }
 

@@ -10,16 +10,15 @@ namespace Moldau.Compat.Adoption;
 /// <summary>
 /// An idempotent producer and a member of a consumer group that run without pause while nodes come and go, and what they saw.
 /// </summary>
-internal sealed class SteadyLoad(ConfluentClient client) : IDisposable
+internal sealed class SteadyLoad : IDisposable
 {
     public const string Topic = "load";
     public const int Partitions = 3;
     private const string Group = "load-group";
     private const int RecordsPerTick = 5,
         RecordsPerCommit = 100;
-    private readonly IProducer<byte[]?, byte[]?> _producer = client.Producer(static config =>
-        (config.EnableIdempotence, config.MessageTimeoutMs, config.ReconnectBackoffMaxMs) = (true, 180_000, 500)
-    );
+    private readonly ConfluentClient _client;
+    private readonly IProducer<byte[]?, byte[]?> _producer;
     private readonly CancellationTokenSource _stopped = new();
     private readonly ConcurrentDictionary<int, TopicPartitionOffset> _acknowledged = new();
     private readonly long[] _next = new long[Partitions],
@@ -29,13 +28,33 @@ internal sealed class SteadyLoad(ConfluentClient client) : IDisposable
         _consuming = Task.CompletedTask;
     private int _written;
     private volatile bool _isDisposed;
+    private volatile string? _skippedSequences;
+
+    public SteadyLoad(ConfluentClient client)
+    {
+        _client = client;
+        _producer = client.Producer(
+            static config =>
+                (config.EnableIdempotence, config.MessageTimeoutMs, config.ReconnectBackoffMaxMs, config.Debug) = (
+                    true,
+                    180_000,
+                    500,
+                    "eos"
+                ),
+            (_, line) =>
+            {
+                if (line.Message.Contains("due to skipped sequence numbers", StringComparison.Ordinal))
+                    _skippedSequences = line.Message;
+            }
+        );
+    }
 
     /// <summary>Gets the time between two writes of a few records.</summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(10);
 
     public async Task StartAsync(CancellationToken token)
     {
-        using IAdminClient admin = client.Admin();
+        using IAdminClient admin = _client.Admin();
         await admin.CreateTopicsAsync([
             new TopicSpecification
             {
@@ -92,7 +111,7 @@ internal sealed class SteadyLoad(ConfluentClient client) : IDisposable
 
     private void Consume(CancellationToken token)
     {
-        using IConsumer<byte[], byte[]> consumer = client.Consumer(Group, static config => config.ReconnectBackoffMaxMs = 500).Build();
+        using IConsumer<byte[], byte[]> consumer = _client.Consumer(Group, static config => config.ReconnectBackoffMaxMs = 500).Build();
         consumer.Subscribe(Topic);
         for (int read = 0; !_isDisposed && !HasReadAll(); token.ThrowIfCancellationRequested())
         {
@@ -141,11 +160,20 @@ internal sealed class SteadyLoad(ConfluentClient client) : IDisposable
         }
     }
 
+    // If a new leader refuses one batch and then gets the next, librdkafka bumps its epoch, and sends all unacknowledged batches with new
+    // sequence numbers. No broker can recognize those that it has already (librdkafka's issue 4953).
+    private IEnumerable<ConsumeResult<byte[], byte[]>> WithoutDuplicatesOfClient(List<ConsumeResult<byte[], byte[]>> log)
+    {
+        if (_skippedSequences is not { } cause)
+            return log;
+        TestContext.Current.TestOutputHelper?.WriteLine($"librdkafka has bumped its epoch: {cause}");
+        return Enumerable.Reverse(log).DistinctBy(static record => Encoding.UTF8.GetString(record.Message.Value)).Reverse();
+    }
+
     private void CheckLog(int partition)
     {
         int last = -1;
-        List<ConsumeResult<byte[], byte[]>> log = client.ReadAll(Topic, partition);
-        foreach (ConsumeResult<byte[], byte[]> record in log)
+        foreach (ConsumeResult<byte[], byte[]> record in WithoutDuplicatesOfClient(_client.ReadAll(Topic, partition)))
         {
             int number = int.Parse(Encoding.UTF8.GetString(record.Message.Value), CultureInfo.InvariantCulture);
             if (number <= last)

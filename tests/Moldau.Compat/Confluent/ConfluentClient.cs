@@ -24,7 +24,7 @@ internal sealed class ConfluentClient
     public IAdminClient Admin() =>
         new AdminClientBuilder(new AdminClientConfig { BootstrapServers = _bootstrap }).SetLogHandler(Quiet).Build();
 
-    public IProducer<byte[]?, byte[]?> Producer(Action<ProducerConfig>? adjust = null)
+    public IProducer<byte[]?, byte[]?> Producer(Action<ProducerConfig>? adjust = null, Action<object, LogMessage>? log = null)
     {
         var config = new ProducerConfig
         {
@@ -34,7 +34,7 @@ internal sealed class ConfluentClient
             MessageTimeoutMs = 60_000,
         };
         adjust?.Invoke(config);
-        return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler(Quiet).Build();
+        return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler(log ?? Quiet).Build();
     }
 
     public ConsumerBuilder<byte[], byte[]> Consumer(string group, Action<ConsumerConfig>? adjust = null)
