@@ -322,7 +322,7 @@
   - name: Projects and layers
     href: ../src/README.md
   - name: Recipes
-    href: internals/recipes.md
+    href: ../src/RECIPES.md
   - name: Models
     href: ../specs/README.md
   - name: Architecture decisions

@@ -19,7 +19,7 @@ public sealed partial class DocumentationTests
         [
             "ARCHITECTURE.md",
             "CONTRIBUTING.md",
-            "docs/internals/recipes.md",
+            "src/RECIPES.md",
             "src/README.md",
             .. Directory
                 .GetDirectories(Path.Combine(Repository.Root, "src"))
