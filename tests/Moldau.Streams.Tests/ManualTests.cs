@@ -4,7 +4,10 @@ using Moldau.Streams.Testing;
 
 namespace Moldau.Streams.Tests;
 
-/// <summary>Runs each example of docs/dotnet/streams. A test of the house checks that the pages show this code.</summary>
+/// <summary>
+/// Runs the examples of README.md, operators.md and testing.md in docs/dotnet/streams. Moldau.House.Tests checks that these pages show
+/// this code.
+/// </summary>
 public sealed class ManualTests
 {
     private readonly TopologyBuilder app = new("shop", ShopJson.Serdes);
