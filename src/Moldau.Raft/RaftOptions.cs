@@ -52,7 +52,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// Gets <c>controller.quorum.election.timeout.ms</c>: the time without a leader before an election. The actual time is random, up to
-    /// twice as long.
+    /// twice as long, plus the time that the voters need to write their election states.
     /// </summary>
     public int ElectionTimeoutMs { get; init; } = 1000;
 
@@ -61,7 +61,10 @@ public sealed record RaftOptions
     /// </summary>
     public int FetchTimeoutMs { get; init; } = 2000;
 
-    /// <summary>Gets <c>controller.quorum.election.backoff.max.ms</c>: the maximum pause after a lost election.</summary>
+    /// <summary>
+    /// Gets <c>controller.quorum.election.backoff.max.ms</c>: the maximum pause after a lost election, not counting the winner's write of
+    /// its election state.
+    /// </summary>
     public int ElectionBackoffMaxMs { get; init; } = 1000;
 
     /// <summary>Gets <c>controller.quorum.request.timeout.ms</c>: the maximum time to wait for a response.</summary>

@@ -200,6 +200,7 @@ public sealed class ElectionTests
         {
             script.After(300);
             script.Receive(Script.Vote(2, epoch, logEnd: 0) with { Voter = new ReplicaKey(1, Script.Directory(9)) });
+            script.Core.ElectionPersisted(300);
         }
 
         script.After(100);

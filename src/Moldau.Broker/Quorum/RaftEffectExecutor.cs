@@ -39,11 +39,11 @@ internal sealed class RaftEffectExecutor(
                 return;
             InstallSnapshot? installed = null;
             MetadataTail? lacking = null;
-            long persistedMs = 0;
+            long? persistedMs = null;
             foreach (RaftEffect effect in effects)
             {
                 if (effect is PersistElection persist)
-                    persistedMs += await PersistAsync(persist);
+                    persistedMs = (persistedMs ?? 0) + await PersistAsync(persist);
                 else if (effect is InstallSnapshot install)
                     installed = install;
                 else if (effect is RefuseLeader refused)
@@ -53,8 +53,8 @@ internal sealed class RaftEffectExecutor(
             }
 
             // The core must not be called before all of its effects are performed.
-            if (persistedMs > 0)
-                core.ElectionPersisted(persistedMs);
+            if (persistedMs is { } tookMs)
+                core.ElectionPersisted(tookMs);
             if (installed is not null)
                 await InstallAsync(installed.Id);
             if (lacking is not null)

@@ -14,7 +14,12 @@ internal sealed class UnattachedRole(int epoch, int leaderId, ReplicaKey? voted,
     // The winner's, before it announces itself.
     public override int AwaitedWrites => 1;
 
-    public override void Postpone(long ms) => deadlineMs += ms;
+    // Only a vote draws a new deadline. An inherited one would move with each higher epoch of a candidate that cannot win.
+    public override void Postpone(long ms)
+    {
+        if (Voted is not null)
+            deadlineMs += ms;
+    }
 
     public override bool Grants(ReplicaKey candidate, bool isUpToDate, bool preVote) =>
         preVote ? isUpToDate : GrantsOnce(candidate, isUpToDate);
