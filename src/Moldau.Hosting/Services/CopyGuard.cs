@@ -70,7 +70,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         if (
             ReadLast() is not var (host, port, clusterId)
             || AddressIn(options.Listeners) == $"{host}:{port}"
-            || !await AnswersAsync(host, port, clusterId, options.NodeId)
+            || !await AnswersAsync(host, port, clusterId, options.NodeId, reason => context.Logger.OriginalNotRuledOut(host, port, reason))
             || IsInUse()
         )
             return this;
@@ -89,7 +89,8 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
             throw new NodeStartException(objection);
         if (restored.OriginId is not { } origin || OwnIn(options.Listeners) is not { AdvertisedPort: > 0 } own)
             return;
-        if (await AnswersAsync(own.AdvertisedHost, own.AdvertisedPort, origin, nodeId: null))
+        // No answer is normal here: this is the node's own address, which may be a proxy or a name that does not resolve yet.
+        if (await AnswersAsync(own.AdvertisedHost, own.AdvertisedPort, origin, nodeId: null, unanswered: null))
         {
             throw new NodeStartException(
                 $"this node advertises {own.AdvertisedHost}:{own.AdvertisedPort}, where the cluster {origin} still runs, from whose backup it was "
@@ -140,7 +141,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         }
     }
 
-    private async Task<bool> AcceptsAsync(string host, int port)
+    private async Task<bool> AcceptsAsync(string host, int port, Action<string>? unanswered)
     {
         using var timeout = new CancellationTokenSource(ConnectTime, context.Node.Scheduler.Time);
         try
@@ -151,20 +152,20 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         catch (IOException failure)
         {
             if (!ConnectionRefusal.IsCauseOf(failure))
-                context.Logger.OriginalNotRuledOut(host, port, failure.Message);
+                unanswered?.Invoke(failure.Message);
             return false;
         }
         catch (OperationCanceledException)
         {
-            context.Logger.OriginalNotRuledOut(host, port, $"no connection within {(int)ConnectTime.TotalSeconds} s");
+            unanswered?.Invoke($"no connection within {(int)ConnectTime.TotalSeconds} s");
             return false;
         }
     }
 
     // Without an id, any node of the cluster counts.
-    private async Task<bool> AnswersAsync(string host, int port, string clusterId, int? nodeId)
+    private async Task<bool> AnswersAsync(string host, int port, string clusterId, int? nodeId, Action<string>? unanswered)
     {
-        if (!await AcceptsAsync(host, port))
+        if (!await AcceptsAsync(host, port, unanswered))
             return false;
         var peer = new PeerConnection(context.Node.Transport, context.Node.Scheduler, () => new ClientOptions
             {
@@ -199,7 +200,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
                         or OperationCanceledException
             )
         {
-            context.Logger.OriginalNotRuledOut(host, port, silent.Message);
+            unanswered?.Invoke(silent.Message);
             return false;
         }
         finally
