@@ -31,7 +31,7 @@ internal static class SharedAlerts
     public static AlertRule ConsumerBehind { get; } =
         new(
             "MoldauConsumerBehind",
-            "kafka_consumergroup_group_max_lag_seconds",
+            "kafka_consumergroup_group_max_lag_seconds{group!~\"moldau-copy-.*\"}",
             '>',
             300,
             "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"

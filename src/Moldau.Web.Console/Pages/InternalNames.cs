@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Groups;
 using Moldau.Operations.Tables;
 
 namespace Moldau.Web.Pages;
@@ -19,5 +20,5 @@ internal static class InternalNames
         || name.StartsWith("_moldau_", StringComparison.Ordinal);
 
     /// <summary>Returns whether a group is that of a table, of the table workers, or of <c>moldau topic copy</c>.</summary>
-    public static bool HasGroup(string id) => TableWorkerGroup.IsOwn(id) || id.StartsWith("moldau-copy-", StringComparison.Ordinal);
+    public static bool HasGroup(string id) => TableWorkerGroup.IsOwn(id) || CopyGroup.IsOwn(id);
 }

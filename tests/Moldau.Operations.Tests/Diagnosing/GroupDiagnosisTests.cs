@@ -41,6 +41,14 @@ public sealed class GroupDiagnosisTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_progress_of_a_topic_copy_is_no_lag()
+    {
+        await FillAsync(partitions: 1, records: 30);
+        await kafka.Client.Admin.Groups.AlterOffsetsAsync("moldau-copy-a-b", [new CommittedOffset(new TopicPartition(Topic, 0), 10)]);
+        Assert.Empty((await ExamineAsync(Bootstrap)).Findings);
+    }
+
+    [Fact]
     public async Task A_group_that_has_read_everything_or_only_young_records_is_not_behind()
     {
         await FillAsync(partitions: 2, records: 30);

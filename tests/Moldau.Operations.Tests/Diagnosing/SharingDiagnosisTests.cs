@@ -136,6 +136,15 @@ public sealed class SharingDiagnosisTests : IAsyncLifetime
         Assert.Equal([finding], all.Findings);
     }
 
+    // As 'moldau export' does, with the client id of a 'moldau consume' that runs beside it.
+    [Fact]
+    public async Task A_member_may_ask_whether_the_topic_of_a_service_exists()
+    {
+        await using Consumer reader = await JoinAsync("reader", InGroup(Group) with { GroupProtocol = GroupProtocol.Classic });
+        await clients[0].Admin.Topics.DescribeAsync([ServiceTopics.TableDefinitions], Cancellation);
+        Assert.Empty((await ExamineAsync(Bootstrap)).Findings);
+    }
+
     [Theory]
     [InlineData("report", "client report (user ANONYMOUS, 127.0.0.1)")]
     [InlineData("export", "another connection with the same client id and address")]

@@ -136,9 +136,9 @@ groups:
         annotations:
           summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} is valid for {{ $value | humanizeDuration }}"
 
-      # The lag is a time already, so that the alert needs no further one.
+      # The lag is a time already, so that the alert needs no further one. The groups of 'moldau topic copy' have no readers.
       - alert: MoldauConsumerBehind
-        expr: kafka_consumergroup_group_max_lag_seconds > 300
+        expr: kafka_consumergroup_group_max_lag_seconds{group!~"moldau-copy-.*"} > 300
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"

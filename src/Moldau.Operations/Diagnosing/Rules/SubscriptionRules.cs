@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Operations.Diagnosing.Observing;
 
 namespace Moldau.Operations.Diagnosing.Rules;
@@ -61,7 +62,8 @@ internal static class SubscriptionRules
             from error in client.Errors
             where error is { Api: "Metadata", Error: "UNKNOWN_TOPIC_OR_PARTITION" } && evidence.SeverityAt(error.LastMs) is not null
             let topic = ErrorRules.TopicOf(error)
-            where topic is not null
+            // Moldau's commands ask for the topics of services to find out whether those are in use.
+            where topic is not null && !ServiceTopics.Contains(topic)
             select new Want(
                 own is [var only] ? Subject.Group(only.Id) : Subject.Client(client.Identity.ClientId),
                 $"Client {Phrases.Client(client.Identity)}, a member of group {Phrases.List(own.Select(static each => each.Id))}, "

@@ -3,6 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -54,7 +55,7 @@ internal sealed class CopyPlan
                 ErrorCode.InvalidPartitions,
                 $"topic '{target}' has {partitions} partitions, and '{source}' has {from.Partitions.Count}: add some with 'moldau topic alter {target} --partitions {from.Partitions.Count}'"
             );
-        string group = $"moldau-copy-{cluster}-{source}";
+        string group = CopyGroup.Of(cluster, source);
         TopicPartition[] copies = [.. from.Partitions.Select(partition => new TopicPartition(target, partition.Number))];
         Dictionary<int, CommittedOffset> progress = (await client.Admin.Groups.OffsetsAsync(group, copies, session.Cancellation))
             .Where(static each => each.Offset >= 0)
