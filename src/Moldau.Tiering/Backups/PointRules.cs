@@ -57,7 +57,8 @@ public static class PointRules
 
     /// <summary>Returns why <see cref="Find"/> has found no point.</summary>
     public static string ExplainLack(List<PointName> points, long timeMs) =>
-        points.Count == 0 ? "the backup has no restore points. They begin within a round once all brokers run a version that takes them"
+        points.Count == 0
+            ? "the backup has no restore points yet. The first one takes a few minutes, and needs all brokers to run a version that takes them"
         : points[0].TimeMs > timeMs ? $"the oldest restore point is that of {points[0]}"
         : "no restore point up to that time is consistent. With --inconsistent one is taken that may have parts of transactions";
 
