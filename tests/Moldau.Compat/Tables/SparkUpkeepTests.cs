@@ -92,8 +92,14 @@ public sealed class SparkUpkeepTests(Lake lake)
         JsonElement[] orphans = await CallAsync(catalog, "remove_orphan_files", $"older_than => TIMESTAMP '{idle:O}'");
         await lake.SqlAsync("SET spark.testing=false");
         // A commit that has lost a race, as against ALTER TABLE, leaves its list of manifests.
-        JsonElement data = Assert.Single(orphans, static each => !$"{each}".Contains("/metadata/", StringComparison.Ordinal));
-        Assert.Contains("/data/stray/", $"{data}", StringComparison.Ordinal);
+        string[] data =
+        [
+            .. orphans.Select(static each => $"{each}").Where(static each => !each.Contains("/metadata/", StringComparison.Ordinal)),
+        ];
+        Assert.Single(data, static each => each.Contains("/data/stray/", StringComparison.Ordinal));
+        // No manifest lists the files of deleted keys, which only an upsert table has. Its rows must stay exact without them.
+        if (mode == "append")
+            Assert.Single(data);
     }
 
     private async Task CompactAsync(string catalog)
