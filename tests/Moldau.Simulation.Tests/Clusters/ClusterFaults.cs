@@ -70,12 +70,20 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
             (random.Chance(200) ? random.Pick(cluster.Nodes) : aimed.FindLeader()).Host.PowerCut();
     }
 
+    // One hidden failure rarely shows: the next append writes the same page again, and the other replicas have the records.
+    private void FailHiddenFlushes()
+    {
+        foreach (SimulatedNode node in cluster.Nodes.Where(static each => each.Host.Disk.Lie.HidesFailedFlush))
+        {
+            for (int i = 0; i < 50; i++)
+                node.Host.Disk.Faults.FailFlush(pathContains: i % 2 == 0 ? "/numbers-" : "/moldau.journal-");
+        }
+    }
+
     private async Task NextAsync()
     {
         SimulatedNode node = random.Pick(cluster.Nodes);
-        // One hidden failure rarely shows: the next append writes the same page again.
-        for (int i = 0; i < 50 && node.Host.Disk.Lie.HidesFailedFlush; i++)
-            node.Host.Disk.Faults.FailFlush(pathContains: i % 2 == 0 ? "/numbers-" : "/moldau.journal-");
+        FailHiddenFlushes();
         switch (random.Below(31))
         {
             case < 3:

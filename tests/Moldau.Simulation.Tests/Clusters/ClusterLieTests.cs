@@ -14,7 +14,7 @@ public sealed class ClusterLieTests
     [InlineData("lost-votes", 213)]
     [InlineData("forgotten-sequences", 4)]
     [InlineData("lost-configs", 201)]
-    [InlineData("hidden-flush-failures", 303)]
+    [InlineData("hidden-flush-failures", 71)]
     [InlineData("damaged-logs", 1)]
     [InlineData("granted-votes", 246)]
     [InlineData("early-metadata", 7)]
