@@ -50,10 +50,10 @@ public sealed class MirrorTests
 
     [Theory]
     [Trait("category", "long")]
-    [InlineData("missed-truncation", 191)]
+    [InlineData("missed-truncation", 326)]
     [InlineData("missing-record", 2)]
     [InlineData("missing-marker", 1)]
-    [InlineData("missing-tombstone", 1)]
+    [InlineData("missing-tombstone", 208)]
     [InlineData("colliding-producer", 31)]
     [InlineData("wrong-offset", 2)]
     [InlineData("early-offset", 201)]
