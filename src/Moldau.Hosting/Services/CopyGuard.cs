@@ -89,7 +89,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
             throw new NodeStartException(objection);
         if (restored.OriginId is not { } origin || OwnIn(options.Listeners) is not { AdvertisedPort: > 0 } own)
             return;
-        // No answer is normal here: this is the node's own address, which may be a proxy or a name that does not resolve yet.
+        // A missing answer needs no warning: this is the node's own address, which may be a proxy or may not resolve yet.
         if (await AnswersAsync(own.AdvertisedHost, own.AdvertisedPort, origin, nodeId: null, unanswered: null))
         {
             throw new NodeStartException(
@@ -162,7 +162,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
         }
     }
 
-    // Without an id, any node of the cluster counts.
+    // Without an id, any node of the cluster counts. If it stays unknown what runs there, "unanswered" gets the reason.
     private async Task<bool> AnswersAsync(string host, int port, string clusterId, int? nodeId, Action<string>? unanswered)
     {
         if (!await AcceptsAsync(host, port, unanswered))

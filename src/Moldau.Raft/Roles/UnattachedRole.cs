@@ -11,10 +11,11 @@ internal sealed class UnattachedRole(int epoch, int leaderId, ReplicaKey? voted,
 
     public override long DeadlineMs => deadlineMs;
 
-    // The winner's, before it announces itself.
+    // The winner writes its state before it announces itself.
     public override int AwaitedWrites => 1;
 
-    // Only a vote draws a new deadline. An inherited one would move with each higher epoch of a candidate that cannot win.
+    // A replica that has not voted keeps the deadline of its previous role. If that deadline moved with each write, a candidate that
+    // cannot win could prevent all elections by raising the epoch again and again.
     public override void Postpone(long ms)
     {
         if (Voted is not null)

@@ -28,7 +28,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         GroupListing[] found = await probe.FromEachAsync("the groups", broker =>
             Cluster.Admin.Groups.FindAtAsync(broker, new GroupFilter(), Cluster.Cancellation)
         );
-        // The groups of tables and copies have no members, or no offsets, on purpose. Tables have rules of their own.
+        // The groups of tables and of 'moldau topic copy' have no members, or no offsets, on purpose. Tables have rules of their own.
         found = Array.FindAll(found, static group => !TableWorkerGroup.IsOwn(group.Id) && !CopyGroup.IsOwn(group.Id));
         long begun = Cluster.Time.GetTimestamp();
         int examined = 0,

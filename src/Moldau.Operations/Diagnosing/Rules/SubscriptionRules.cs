@@ -62,7 +62,7 @@ internal static class SubscriptionRules
             from error in client.Errors
             where error is { Api: "Metadata", Error: "UNKNOWN_TOPIC_OR_PARTITION" } && evidence.SeverityAt(error.LastMs) is not null
             let topic = ErrorRules.TopicOf(error)
-            // Moldau's commands ask for the topics of services to find out whether those are in use.
+            // Moldau's commands ask for the topic of a service, such as tables, to find out whether that service is in use.
             where topic is not null && !ServiceTopics.Contains(topic)
             select new Want(
                 own is [var only] ? Subject.Group(only.Id) : Subject.Client(client.Identity.ClientId),
