@@ -147,8 +147,6 @@
     href: monitoring/client-activity.md
 - name: Runbooks
   items:
-  - name: Alerts
-    href: runbooks/alerts.md
   - name: Add, replace or decommission a node
     href: runbooks/nodes.md
   - name: Certificates expire
@@ -221,8 +219,8 @@
       href: reference/images.md
     - name: Helm chart
       href: reference/helm-chart.md
-    - name: Compatibility with Moldau 0.1.0
-      href: reference/compatibility.md
+    - name: Upgrade notes
+      href: reference/upgrade-notes.md
   - name: Security
     items:
     - name: Authentication
@@ -235,6 +233,8 @@
       href: reference/console-access.md
   - name: Monitoring
     items:
+    - name: Alerts
+      href: reference/alerts.md
     - name: Metrics
       href: reference/metrics.md
     - name: Monitoring details

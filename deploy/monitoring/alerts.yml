@@ -1,4 +1,4 @@
-# Alerts for the nodes of a cluster, which all have the same job. docs/runbooks/alerts.md says what each one means and what to do.
+# Alerts for the nodes of a cluster, which all have the same job. docs/reference/alerts.md says what each one means and what to do.
 groups:
   - name: moldau
     rules:

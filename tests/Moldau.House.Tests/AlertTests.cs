@@ -18,7 +18,7 @@ public sealed partial class AlertTests
         string[] explained =
         [
             .. Heading()
-                .Matches(Repository.Read("docs/runbooks/alerts.md"))
+                .Matches(Repository.Read("docs/reference/alerts.md"))
                 .Select(static match => match.Groups[1].Value)
                 .Order(StringComparer.Ordinal),
         ];

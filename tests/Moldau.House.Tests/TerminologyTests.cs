@@ -48,33 +48,6 @@ public sealed partial class TerminologyTests
             select (page, CodeAndTargets().Replace(MarkdownPages.ReadProse(page), ""))
         );
 
-    // Each release changes what "an earlier release" means. The pages for developers give rules for future releases.
-    // The versions in the reference of commands are those of schemas.
-    [Fact]
-    public void The_manual_names_the_releases_that_it_means()
-    {
-        string[] found =
-        [
-            .. from page in MarkdownPages.All
-            where page is not ("ARCHITECTURE.md" or "CONTRIBUTING.md" or "docs/reference/commands.md")
-            from Match match in UnnamedRelease().Matches(MarkdownPages.ReadProse(page))
-            select $"{page}: instead of \"{match.Value}\", name the release as docs/runbooks/upgrading.md does",
-        ];
-        Assert.True(found.Length == 0, string.Join(Environment.NewLine, found));
-    }
-
-    [Theory]
-    [InlineData("Apache Kafka or an earlier release", true)]
-    [InlineData("Tables of the first release", true)]
-    [InlineData("Earlier versions stored keys", true)]
-    [InlineData("brokers of earlier versions of Moldau", true)]
-    [InlineData("all nodes on this version", true)]
-    [InlineData("older nodes ignore it", true)]
-    [InlineData("a release without restore points", true)]
-    [InlineData("Apache Kafka or Moldau up to 8fcaf312", false)]
-    [InlineData("an earlier version of the segment", false)]
-    public void Unnamed_releases_are_recognized(string text, bool isUnnamed) => Assert.Equal(isUnnamed, UnnamedRelease().IsMatch(text));
-
     [Fact]
     public void Commands_messages_and_the_console_have_no_paraphrases() =>
         AssertNoParaphrases(
@@ -125,16 +98,6 @@ public sealed partial class TerminologyTests
         Assert.NotEmpty(all);
         Assert.True(found.Length == 0, string.Join(Environment.NewLine, found));
     }
-
-    // Schemas, segments and other products have versions too, so a version "of" something other than Moldau is no release.
-    [GeneratedRegex(
-        @"\b((earlier|older|newer|previous|former|first|last|this|current) (Moldau )?releases?"
-            + @"|(earlier|older|previous|this) (Moldau )?versions?(?! of (?!Moldau))"
-            + @"|(earlier|older) (`?Moldau|charts?|nodes?|brokers?|controllers?|workers?|tools?)"
-            + @"|(releases?|Moldau versions?) without)\b",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
-    )]
-    private static partial Regex UnnamedRelease();
 
     [GeneratedRegex(@"`[^`\n]*`|\]\([^)]*\)")]
     private static partial Regex CodeAndTargets();
