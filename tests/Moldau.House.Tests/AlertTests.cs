@@ -26,6 +26,24 @@ public sealed partial class AlertTests
         Assert.Equal(alerts, explained);
     }
 
+    [Fact]
+    public void The_page_of_alerts_names_the_critical_ones()
+    {
+        string[] critical =
+        [
+            .. Repository
+                .Read("deploy/monitoring/alerts.yml")
+                .Split("- alert: ")
+                .Where(static rule => rule.Contains("severity: critical", StringComparison.Ordinal))
+                .Select(static rule => AlertName().Match(rule).Value),
+        ];
+        string paragraph = Repository
+            .Read("docs/reference/alerts.md")
+            .Split('\n')
+            .Single(static line => line.Contains("`critical`", StringComparison.Ordinal));
+        Assert.Equal(critical, AlertName().Matches(paragraph).Select(static match => match.Value));
+    }
+
     // A chart can read only the files in its own folder.
     [Fact]
     public void The_Helm_chart_has_the_shipped_alerts() =>
@@ -36,6 +54,9 @@ public sealed partial class AlertTests
 
     [GeneratedRegex(@"- alert: (\w+)")]
     private static partial Regex Alert();
+
+    [GeneratedRegex(@"Moldau\w+")]
+    private static partial Regex AlertName();
 
     [GeneratedRegex(@"^## (Moldau\w+)\s*$", RegexOptions.Multiline)]
     private static partial Regex Heading();
