@@ -48,7 +48,8 @@ public sealed class BrowserTests
             {
                 pages = new Dictionary<string, string>
                 {
-                    [""] = "The cluster is healthy.",
+                    // Not the verdict: after 20 s the doctor warns of the group's lag.
+                    [""] = "1 of 1",
                     ["topics?q=topic-*"] = "10,000 topics",
                     ["topic?name=orders"] = "Configuration",
                     ["records"] = "Select a topic",

@@ -26,7 +26,11 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
 
   const check = async shown => {
     await page.waitForLoadState()
-    if (!(await page.locator('body').innerText()).includes(shown)) report(`does not show '${shown}'`)
+    if (!(await page.locator('body').innerText()).includes(shown)) {
+      // With the text that is collapsed, such as the findings of the doctor.
+      const content = (await page.locator('body').textContent()).replace(/\s+/g, ' ')
+      report(`does not show '${shown}', but: ${content.slice(0, 1000)}`)
+    }
     // Evaluated by the browser's control, which the policy of the page does not concern.
     await page.evaluate(axe.source)
     const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ['violations'] }))
