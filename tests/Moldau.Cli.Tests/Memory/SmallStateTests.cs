@@ -55,7 +55,9 @@ public sealed partial class SmallStateTests(ITestOutputHelper output)
         var loads = new StateLoads(second, Token);
         Assert.Equal(Accepted, await loads.ProduceAsync(producers[0], sequence: 1));
         Assert.Null(await loads.NewProducerAsync());
-        await RunAsync(cluster, "config", "set", "cluster", "producer.id.expiration.ms=1000");
+
+        // Recovered producers are idle since the last write to their segment, which was just now. A change causes only one check.
+        await RunAsync(cluster, "config", "set", "cluster", "producer.id.expiration.ms=1");
         ProducerId? next = null;
         await Visit.UntilAsync(async () => (next = await loads.NewProducerAsync()) is not null);
         Assert.Equal(Accepted, await loads.ProduceAsync(next!.Value, sequence: 0));
