@@ -87,7 +87,7 @@ internal sealed class CloudBench(CloudOptions options, Region region, CloudRepor
         await cluster.StartAsync(programs[..shape.Nodes], shape.FileSystem);
         while (await TryMeasureAsync(broker, cluster, cells.Dequeue()))
         {
-            cluster.SlowDown(1);
+            await cluster.SlowDownAsync(1);
             if (!cells.TryPeek(out CloudCell? next) || ShapeOf(next) != shape || !await cluster.HealAsync(Recovery))
                 return;
         }
@@ -101,7 +101,7 @@ internal sealed class CloudBench(CloudOptions options, Region region, CloudRepor
         {
             if (cell.NeedsWarmup)
                 await cluster.WarmUpAsync();
-            cluster.SlowDown(options.Slowness ?? 1);
+            await cluster.SlowDownAsync(options.Slowness ?? 1);
             Reading[] readings = await cell.MeasureAsync(cluster);
             report.Add(cell, broker, readings);
             Say(string.Join("; ", readings.Select(static each => $"{each.Name}: {CloudReport.Show(each)}")));

@@ -47,7 +47,7 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
         }
 
         await Task.WhenAll(nodes.Select(static node => node.Program.PrepareAsync(node.Setup, CancellationToken.None)));
-        SlowDown(1);
+        await SlowDownAsync(1);
         nodes.ForEach(static node => node.Start());
         for (double end = Linux.Now + Limits.Join.TotalSeconds; !await HealAsync(Limits.JoinAnswer); )
         {
@@ -76,11 +76,12 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
         (await RunAsync($"heal nodes={nodes.Count} seconds={patience.TotalSeconds}"))["whole"] > 0;
 
     /// <summary>Gives volumes and links their limits in slow motion, in which the processors count as that many times as fast.</summary>
-    public void SlowDown(double times)
+    public Task SlowDownAsync(double times)
     {
         Slowness = times;
         SetVolumes(options.Volume.Slowed(times));
         SetRoundTrips(options.RoundTripMs * times, options.RoundTripMs * times);
+        return Task.WhenAll(volumes.Select(volume => volume.ScaleReadTargetAsync(times)));
     }
 
     public void SetVolumes(VolumeLimits limits) => volumes.ForEach(volume => volume.Queue.Limits = limits);

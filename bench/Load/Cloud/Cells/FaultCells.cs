@@ -17,7 +17,7 @@ internal static class FaultCells
         const int Seconds = 30,
             SettlingSeconds = 20,
             SlowMs = 50;
-        cluster.SlowDown(1);
+        await cluster.SlowDownAsync(1);
         (await VictimAsync(cluster, isController)).Queue.Limits = cluster.Options.Volume with { LatencyMs = 200 };
         var sent = await cluster.ProduceAsync("many", Seconds, $"{Steady} skip=0 windows={Seconds}");
         double[] p99s = [.. Enumerable.Range(0, Seconds).Select(second => sent[$"p99_{second}"])];
@@ -35,7 +35,7 @@ internal static class FaultCells
             RecordBytes = 375_000;
         // A broker that takes all records keeps them in memory six times: in three page caches and on three volumes.
         double bandwidth = cluster.Options.Volume.MegabytesPerSecond / (cluster.Options.Slowness ?? 10);
-        cluster.SlowDown(1);
+        await cluster.SlowDownAsync(1);
         await cluster.CreateAsync("flood", 1);
         await cluster.DrainAsync();
         cluster.SetVolumes(cluster.Options.Volume with { MegabytesPerSecond = bandwidth });
@@ -74,7 +74,7 @@ internal static class FaultCells
     {
         const int Seconds = 10,
             StallSeconds = 3;
-        cluster.SlowDown(1);
+        await cluster.SlowDownAsync(1);
         await cluster.DrainAsync();
         var watch = cluster.RunAsync($"watch seconds={Seconds}");
         var sending = cluster.ProduceAsync("many", Seconds, Steady);

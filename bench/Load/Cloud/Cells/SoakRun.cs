@@ -41,7 +41,7 @@ internal sealed class SoakRun
         await cluster.CreateAsync("states", SidePartitions, $"{Sizes(SideShare / SidePartitions)} cleanup.policy=compact");
         await cluster.CreateAsync("moved", SidePartitions, $"{Sizes(SideShare / SidePartitions)} replicas=2");
         VolumeCounts before = await cluster.DrainAsync();
-        cluster.SlowDown(slowness);
+        await cluster.SlowDownAsync(slowness);
         var watch = cluster.RunAsync($"watch seconds={seconds}");
         var lagging = cluster.RunAsync($"consume topic=events seconds={seconds} lag={retainedSeconds / 2}");
         var move = cluster.RunAsync($"reassign topic=moved after={seconds / 2} seconds={seconds / 2}");

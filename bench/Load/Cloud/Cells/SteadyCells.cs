@@ -35,14 +35,14 @@ internal static class SteadyCells
     public static async Task<Reading[]> WideAsync(CloudCluster cluster)
     {
         await cluster.CreateAsync("wide", 2000);
-        cluster.SlowDown(cluster.Options.Slowness ?? WideSlowness);
+        await cluster.SlowDownAsync(cluster.Options.Slowness ?? WideSlowness);
         // Long enough for the journal to turn, for checkpoints, and for the kernel to write back Kafka's pages, which it does after 30 s.
         return await PacedAsync(cluster, "wide", 30, 80);
     }
 
     public static async Task<Reading[]> FullAsync(CloudCluster cluster, string topic, string settings)
     {
-        cluster.SlowDown(cluster.Options.Slowness ?? FullSpeedSlowness);
+        await cluster.SlowDownAsync(cluster.Options.Slowness ?? FullSpeedSlowness);
         VolumeCounts before = await cluster.DrainAsync();
         var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(18), settings);
         VolumeCounts work = (await cluster.DrainAsync()).Since(before);
@@ -58,7 +58,7 @@ internal static class SteadyCells
             FetchBytes = 1 << 20;
         double seconds = cluster.Options.Seconds(5),
             bytes = seconds * 1000 / RoundTripMs * FetchBytes;
-        cluster.SlowDown(1);
+        await cluster.SlowDownAsync(1);
         await cluster.CreateAsync("far", 1);
         await cluster.ProduceAsync("far", Limits.StockRun.TotalSeconds, $"records={bytes / CloudCluster.RecordBytes} batch.size=262144");
         cluster.SetRoundTrips(cluster.Options.RoundTripMs, RoundTripMs);

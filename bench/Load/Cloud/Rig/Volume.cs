@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Moldau.Load.Cloud.Rig;
@@ -29,12 +30,17 @@ internal sealed class Volume(Host host, string folder) : IAsyncDisposable
     private int? loop;
     private bool isMounted;
 
+    // In microseconds; 0 if the kernel does not throttle writes.
+    private long usualReadTarget;
+
     public VolumeQueue Queue { get; } = new();
 
     /// <summary>Gets the folder for a node's data, as the host sees it.</summary>
     public string LogDirectory => Path.Combine(MountPoint, "data");
 
     private string MountPoint { get; } = Path.Combine(folder, "volume");
+
+    private string ReadTargetFile => SettingFile("wbt_lat_usec");
 
     /// <summary>Creates an empty file system, <c>ext4</c> or <c>xfs</c>, and mounts it.</summary>
     public async Task MountAsync(string fileSystem, long bytes)
@@ -50,7 +56,8 @@ internal sealed class Volume(Host host, string folder) : IAsyncDisposable
         {
             await host.RunAsync("umount", "--lazy", file);
             foreach ((string key, string value) in DeviceSettings)
-                await File.WriteAllTextAsync($"/sys/block/loop{loop}/queue/{key}", value);
+                await File.WriteAllTextAsync(SettingFile(key), value);
+            usualReadTarget = await ReadTargetAsync();
             // Otherwise ext4 would zero its inode tables during the measurement.
             string[] options = fileSystem == "xfs" ? ["-K"] : ["-E", "nodiscard,assume_storage_prezeroed=1"];
             await host.RunAsync([$"mkfs.{fileSystem}", "-q", .. options, device]);
@@ -62,6 +69,17 @@ internal sealed class Volume(Host host, string folder) : IAsyncDisposable
             // The kernel puts this off while the device is mounted.
             await host.RunAsync("losetup", "--detach", device);
         }
+    }
+
+    /// <summary>
+    /// Scales the time that Linux allows a read before it throttles writes. Otherwise no read could meet it in slow motion, and a few of
+    /// them would leave the volume a single write in flight.
+    /// </summary>
+    public async Task ScaleReadTargetAsync(double times)
+    {
+        // The change waits for the operations in flight, so it needs a child process too.
+        if (usualReadTarget > 0)
+            await host.RunAsync("sh", "-c", $"echo {(long)(usualReadTarget * times)} >{ReadTargetFile}");
     }
 
     /// <summary>Writes out the page cache without limits, so that the counts include what a broker has left there.</summary>
@@ -90,6 +108,21 @@ internal sealed class Volume(Host host, string folder) : IAsyncDisposable
         image?.Dispose();
         if (loop is { } number && ControlLoops(RemoveLoop, number) < 0)
             await Console.Error.WriteLineAsync($"/dev/loop{number} is left behind: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    private string SettingFile(string key) => $"/sys/block/loop{loop}/queue/{key}";
+
+    private async Task<long> ReadTargetAsync()
+    {
+        try
+        {
+            return long.Parse(await File.ReadAllTextAsync(ReadTargetFile), CultureInfo.InvariantCulture);
+        }
+        catch (IOException)
+        {
+            // The kernel is built without throttling, or has it off for this device.
+            return 0;
+        }
     }
 
     private static int AddDevice()
