@@ -35,6 +35,8 @@ internal sealed class SoakRun
 
     private double SegmentSeconds => retainedSeconds / SegmentsRetained;
 
+    private int FillingWindows => (int)Math.Ceiling(Math.Max(0, retainedSeconds - WarmupSeconds) * windows / (seconds - WarmupSeconds));
+
     public async Task<Reading[]> MeasureAsync()
     {
         await cluster.CreateAsync("events", Partitions, Sizes(MainShare / Partitions));
@@ -59,7 +61,7 @@ internal sealed class SoakRun
         double consumed = 100 * (await lagging)["bytes"] / expectedBytes;
         return
         [
-            .. SoakVerdict.Of([.. Enumerable.Range(0, windows).Select(window => ReportWindow(sent, window))]),
+            .. SoakVerdict.Of([.. Enumerable.Range(0, windows).Select(window => ReportWindow(sent, window))], FillingWindows),
             .. FaultCells.Changes(await watch, areFailures: true),
             await KeptAsync("events", "retention", sent[0]["records"]),
             await KeptAsync("states", "compaction", sent[1]["records"]),

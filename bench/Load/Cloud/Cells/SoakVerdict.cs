@@ -10,20 +10,25 @@ internal static class SoakVerdict
         PeakMax = 3,
         DriftMax = 1.5;
 
-    /// <param name="windows">At least three.</param>
-    public static Reading[] Of(SoakWindow[] windows)
+    /// <param name="windows">All windows.</param>
+    /// <param name="filling">
+    /// How many of them begin before retention removes anything. Their load is lighter, so they are no baseline for a drift. At least three
+    /// windows follow them.
+    /// </param>
+    public static Reading[] Of(SoakWindow[] windows, int filling)
     {
-        int third = windows.Length / 3;
+        SoakWindow[] steady = windows[filling..];
+        int third = steady.Length / 3;
         double rate = windows.Min(static each => each.RatePercent),
             usual = Median(windows),
             peak = windows.Max(static each => each.P99Ms),
-            drift = Median(windows[^third..]) / Median(windows[..third]);
+            drift = Median(steady[^third..]) / Median(steady[..third]);
         return
         [
             new("% of the rate in the slowest window", rate, IsFailure: rate < RatePercentMin),
             new("p99 ms of the median window", usual),
             new("p99 ms of the worst window", peak, IsFailure: peak > PeakMax * usual),
-            new("p99 of the last third against the first", drift, IsFailure: drift > DriftMax),
+            new("p99 of the last third against the first, once retention works", drift, IsFailure: drift > DriftMax),
         ];
     }
 
