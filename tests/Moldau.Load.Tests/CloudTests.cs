@@ -33,27 +33,20 @@ public sealed class CloudTests
     }
 
     [Theory]
-    [InlineData(100, 20, 22, null)]
-    [InlineData(90, 20, 22, "slowest window")]
-    [InlineData(100, 90, 22, "worst window")]
-    [InlineData(100, 30, 40, "last third")]
-    public void A_soak_fails_with_a_lower_rate_a_peak_or_a_rising_p99(double rate, double middleMs, double lastMs, string? failure)
+    [InlineData(100, 100, 20, 22, null)]
+    [InlineData(90, 100, 20, 22, "slowest window")]
+    [InlineData(100, 90, 20, 22, "slowest window")]
+    [InlineData(100, 100, 90, 22, "worst window")]
+    [InlineData(100, 100, 30, 40, "last third")]
+    public void A_soak_fails_with_a_lower_rate_a_peak_or_a_p99_that_rises_under_the_whole_load(
+        double fillingRate,
+        double rate,
+        double middleMs,
+        double lastMs,
+        string? failure
+    )
     {
-        SoakWindow[] windows = [new(100, 20), new(rate, middleMs), new(100, lastMs)];
-
-        Reading[] failed = [.. SoakVerdict.Of(windows, filling: 0).Where(each => each.IsFailure)];
-
-        Assert.Equal(failure == null ? 0 : 1, failed.Length);
-        Assert.All(failed, each => Assert.Contains(failure!, each.Name, StringComparison.Ordinal));
-    }
-
-    [Theory]
-    [InlineData(100, 22, null)]
-    [InlineData(90, 22, "slowest window")]
-    [InlineData(100, 31, "last third")]
-    public void A_window_before_retention_counts_for_the_rate_but_not_for_the_drift(double firstRate, double lastMs, string? failure)
-    {
-        SoakWindow[] windows = [new(firstRate, 10), new(100, 20), new(100, 20), new(100, lastMs)];
+        SoakWindow[] windows = [new(fillingRate, 10), new(100, 20), new(rate, middleMs), new(100, lastMs)];
 
         Reading[] failed = [.. SoakVerdict.Of(windows, filling: 1).Where(each => each.IsFailure)];
 
