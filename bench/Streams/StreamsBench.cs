@@ -50,9 +50,11 @@ internal sealed class StreamsBench(BenchOptions options, string commandLine)
         string peers = string.Concat(
             engines.Where(static engine => engine.Details is not null).Select(static engine => $"; {engine.Title} {engine.Details}")
         );
+        // The page is published, so it names no folder of this machine.
+        string arguments = options.Peer is { } peer ? commandLine.Replace($"--peer {peer}", "--peer $KAFKA_HOME") : commandLine;
         return $"""
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {load}{peers}.
-            `dotnet run -c Release --project bench/Streams -- {commandLine}`: exactly once, one run of at least {options.Duration.TotalSeconds} s each, with checked results.
+            `dotnet run -c Release --project bench/Streams -- {arguments}`: exactly once, one run of at least {options.Duration.TotalSeconds} s each, with checked results.
             [The method](README.md#streams); [what limits the results](../docs/internals/performance.md#what-limits-stream-processing).
             """;
     }
