@@ -28,7 +28,7 @@ internal static class SoakVerdict
             new("% of the rate in the slowest window", rate, IsFailure: rate < RatePercentMin),
             new("p99 ms of the median window", usual),
             new("p99 ms of the worst window", peak, IsFailure: peak > PeakMax * usual),
-            new("p99 of the last third against the first, once retention works", drift, IsFailure: drift > DriftMax),
+            new("p99 of the last third against the first, under the whole load", drift, IsFailure: drift > DriftMax),
         ];
     }
 
