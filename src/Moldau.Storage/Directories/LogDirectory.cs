@@ -402,12 +402,12 @@ public sealed class LogDirectory
     }
 
     /// <summary>
-    /// Runs work for each of some logs on a number of background threads, so that their flushes share commits of the file system. Blocking.
+    /// Runs work for each of some logs on several background threads, so that their flushes share commits of the file system. Blocking.
     /// </summary>
-    internal void RunTogether<T>(T[] logs, int threads, Action<T> work)
+    internal void RunTogether<T>(T[] logs, Action<T> work)
     {
         int next = -1;
-        Scheduler.RunOnThreads(BackgroundThreads, Math.Min(logs.Length, threads), () =>
+        Scheduler.RunOnThreads(BackgroundThreads, Math.Min(logs.Length, Limits.ConcurrentSmallFlushes), () =>
         {
             try
             {

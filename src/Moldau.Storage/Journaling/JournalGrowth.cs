@@ -122,7 +122,6 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : 
         zeros.Flush();
         directory.Files.FlushDirectory(directory.Path);
         ring.Add(new JournalFile(directory.Files.OpenDirect(path, writesThrough: true), path, bytes));
-        ring.Label();
     }
 
     private Task RunBlocking(Action work) => directory.Scheduler.RunBlockingOn(thread, work);

@@ -47,7 +47,9 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
                 return;
             var restore = new JournalRestore(directory.Files, directory.Path, content, directory.Findings.WasClean, Ends);
-            await directory.RunBlocking(() => restore.Run(partition => logs[partition].Select(static log => log.Folder), ForEach));
+            await directory.RunBlocking(() =>
+                restore.Run(partition => logs[partition].Select(static log => log.Folder), directory.RunTogether)
+            );
             await directory.RunBlocking(() => Finish(content, restore));
         }
         catch (IOException broken)
@@ -55,9 +57,6 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             directory.Fail(broken);
         }
     }
-
-    private void ForEach(TopicPartition[] partitions, Action<TopicPartition> work) =>
-        directory.RunTogether(partitions, Limits.ConcurrentSmallFlushes, work);
 
     // What the journal has shown is made durable before it is deleted.
     private void Finish(JournalContent content, JournalRestore restore)

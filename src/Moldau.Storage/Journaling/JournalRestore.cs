@@ -49,10 +49,10 @@ internal sealed class JournalRestore(
     public List<TopicPartition> Stale { get; } = [];
 
     /// <summary>Gets the number of logs that have got entries.</summary>
-    public int Replayed { get; private set; }
+    public int Replayed => restores.Values.Sum(static logs => logs.Count(static log => log.ProvenEnd > 0));
 
     /// <summary>Gets the bytes that the segments lacked.</summary>
-    public long MissingBytes { get; private set; }
+    public long MissingBytes => restores.Values.Sum(static logs => logs.Sum(static log => log.MissingBytes));
 
     /// <summary>Replays the journal durably. Blocking.</summary>
     /// <param name="foldersOf">Returns the folders of a partition, which somebody may have moved to other directories.</param>
@@ -115,8 +115,6 @@ internal sealed class JournalRestore(
         {
             if (restore.Conflict is { } conflict)
                 Damage.Add(conflict);
-            Replayed += restore.ProvenEnd > 0 ? 1 : 0;
-            MissingBytes += restore.MissingBytes;
         }
     }
 

@@ -136,39 +136,14 @@ internal sealed class JournalRing(LogDirectory directory, long configuredBytes)
         }
     }
 
-    /// <summary>Takes a file whose zeros and name are durable. <see cref="Label"/> then makes it a free one.</summary>
+    /// <summary>Takes a file whose zeros and name are durable, and makes it a free one. Blocking.</summary>
     public void Add(JournalFile file)
     {
         lock (headersGate)
         {
             files = [.. files, file];
             unlabelled.Enqueue(file);
-        }
-    }
-
-    /// <summary>Gives the next generations to the files that were released or added. Blocking. Can be repeated after a shortage.</summary>
-    public void Label()
-    {
-        lock (headersGate)
-        {
-            for (; unlabelled.TryPeek(out JournalFile? file); unlabelled.Dequeue())
-            {
-                WriteHeaders(file, new JournalGeneration(Id, generations));
-                generations++;
-                lock (gate)
-                {
-                    free.Enqueue(file);
-                    freeBytes += file.Size;
-                }
-
-                Volatile.Write(ref firstLive, generations - labelled);
-            }
-
-            if (Exists || labelled < Limits.JournalFilesMin)
-                return;
-            JournalNames.Require(directory.Files, directory.Path);
-            lock (gate)
-                TakeFree();
+            Label();
         }
     }
 
@@ -193,6 +168,29 @@ internal sealed class JournalRing(LogDirectory directory, long configuredBytes)
 
             JournalNames.Delete(directory.Files, directory.Path, oldestFirst);
         }
+    }
+
+    // Gives the next generations to the files that were released or added. Called with headersGate held. Can be repeated after a shortage.
+    private void Label()
+    {
+        for (; unlabelled.TryPeek(out JournalFile? file); unlabelled.Dequeue())
+        {
+            WriteHeaders(file, new JournalGeneration(Id, generations));
+            generations++;
+            lock (gate)
+            {
+                free.Enqueue(file);
+                freeBytes += file.Size;
+            }
+
+            Volatile.Write(ref firstLive, generations - labelled);
+        }
+
+        if (Exists || labelled < Limits.JournalFilesMin)
+            return;
+        JournalNames.Require(directory.Files, directory.Path);
+        lock (gate)
+            TakeFree();
     }
 
     private void Advance(long nowMs)

@@ -8,19 +8,10 @@ namespace Moldau.Storage.Journaling;
 /// Represents a journal file that a crash has left, and tells corruption from a torn tail. A frame is written only when all before it are
 /// flushed, so that a crash can tear the last one only.
 /// </summary>
-internal sealed class StoredJournalFile
+internal sealed class StoredJournalFile(string path, ReadOnlyMemory<byte> bytes)
 {
-    private readonly ReadOnlyMemory<byte> bytes;
     private readonly List<StoredFrame> frames = [];
     private readonly List<FileDamage> damage = [];
-
-    private StoredJournalFile(string path, ReadOnlyMemory<byte> bytes)
-    {
-        Path = path;
-        this.bytes = bytes;
-    }
-
-    public string Path { get; }
 
     /// <summary>Gets the intact frames of the current generation, in order.</summary>
     public IReadOnlyList<StoredFrame> Frames => frames;
@@ -73,7 +64,7 @@ internal sealed class StoredJournalFile
         if (StoredFrame.At(bytes, 0) is { } first)
         {
             if (first.Version is < 0 or > JournalFrame.Version)
-                throw new IOException($"{Path}: a later version of Moldau has left this journal; start that version and stop it cleanly");
+                throw new IOException($"{path}: a later version of Moldau has left this journal; start that version and stop it cleanly");
             if (first.FileBytes > bytes.Length)
                 Note(bytes.Length, $"the file ends here, and has had {first.FileBytes} bytes");
             return first;
@@ -106,7 +97,7 @@ internal sealed class StoredJournalFile
         }
     }
 
-    private void Note(long? position, string problem) => damage.Add(new FileDamage(Path, position, problem));
+    private void Note(long? position, string problem) => damage.Add(new FileDamage(path, position, problem));
 }
 
 /// <summary>Represents what a journal file tells about its journal.</summary>

@@ -34,7 +34,7 @@ internal static class RecoveryAdvance
 
     // On ext4 each flush of a folder forces a commit, even if nothing in it has changed. Only flushes that wait at the same time share one.
     private static void Together(LogDirectory directory, List<Snapshot> snapshots, Action<Snapshot> flush) =>
-        directory.RunTogether([.. snapshots], Limits.ConcurrentSmallFlushes, each => UnlessClosed(each.Log, () => flush(each)));
+        directory.RunTogether([.. snapshots], each => UnlessClosed(each.Log, () => flush(each)));
 
     private static void UnlessClosed(LogState log, Action step)
     {
