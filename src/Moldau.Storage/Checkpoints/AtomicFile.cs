@@ -73,4 +73,19 @@ public sealed class CheckpointException(string path, string reason) : IOExceptio
 
     /// <summary>Gets what is wrong with the file.</summary>
     public string Reason { get; } = reason;
+
+    /// <summary>Runs the read of a file that may be damaged. If it is, returns the default value and the <see cref="Reason"/>.</summary>
+    internal static T? Catch<T>(Func<T> read, out string? problem)
+    {
+        problem = null;
+        try
+        {
+            return read();
+        }
+        catch (CheckpointException damaged)
+        {
+            problem = damaged.Reason;
+            return default;
+        }
+    }
 }

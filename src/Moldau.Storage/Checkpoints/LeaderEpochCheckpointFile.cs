@@ -31,19 +31,8 @@ public static class LeaderEpochCheckpointFile
         Parse(Path.Join(directory, Name), AtomicFile.Read(files, directory, Name, Limits.CheckpointBytesMax));
 
     /// <summary>Reads the file. Returns null and the problem if it is damaged.</summary>
-    public static EpochStart[]? Read(IFileSystem files, string directory, out string? problem)
-    {
-        problem = null;
-        try
-        {
-            return Read(files, directory);
-        }
-        catch (CheckpointException damaged)
-        {
-            problem = damaged.Reason;
-            return null;
-        }
-    }
+    public static EpochStart[]? Read(IFileSystem files, string directory, out string? problem) =>
+        CheckpointException.Catch(() => Read(files, directory), out problem);
 
     /// <summary>Parses the content of a file.</summary>
     /// <exception cref="CheckpointException">The content is damaged.</exception>

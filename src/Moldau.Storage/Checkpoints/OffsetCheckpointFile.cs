@@ -89,15 +89,7 @@ internal static class OffsetCheckpointFile
         Span<byte> head = stackalloc byte[HeadBytes];
         if (file.Read(0, head) is var count && (count == 0 || head[..count].Contains((byte)':')))
             return false;
-        try
-        {
-            Read(files, directory, name);
-            return true;
-        }
-        catch (CheckpointException)
-        {
-            return false;
-        }
+        return CheckpointException.Catch(() => Read(files, directory, name), out _) is not null;
     }
 
     /// <summary>Parses the content of a file.</summary>

@@ -58,19 +58,8 @@ internal static class PartitionMetadataFile
     /// <summary>
     /// Returns the topic id as <see cref="Read(IFileSystem, string)"/> does, and null with the reason if the file is damaged.
     /// </summary>
-    public static Uuid? Read(IFileSystem files, string directory, out CheckpointException? damage)
-    {
-        damage = null;
-        try
-        {
-            return Read(files, directory);
-        }
-        catch (CheckpointException found)
-        {
-            damage = found;
-            return null;
-        }
-    }
+    public static Uuid? Read(IFileSystem files, string directory, out string? problem) =>
+        CheckpointException.Catch(() => Read(files, directory), out problem);
 
     private static bool IsTorn(string text) =>
         text.Length < BeforeId.Length + IdChars

@@ -72,19 +72,15 @@ internal static class CheckpointCheck
         string path = Path.Join(directory.Path, name);
         lock (directory.CheckpointGate)
         {
-            string? problem;
-            try
-            {
-                string? text = FileHealing.ReadStoredText(directory.Files, path);
-                bool isComplete = directory.Checkpointed[name].SetEquals(OffsetCheckpointFile.Parse(path, text).Keys);
-                // A write that lacked resources may have replaced the file.
-                problem = isComplete || text?.Contains(':', StringComparison.Ordinal) == true ? null : "partitions are missing";
-            }
-            catch (CheckpointException damaged)
-            {
-                problem = damaged.Reason;
-            }
-
+            string? text = FileHealing.ReadStoredText(directory.Files, path);
+            var stored = CheckpointException.Catch(() => OffsetCheckpointFile.Parse(path, text), out string? problem);
+            // A write that lacked resources may have replaced the file.
+            if (
+                stored is not null
+                && !directory.Checkpointed[name].SetEquals(stored.Keys)
+                && text?.Contains(':', StringComparison.Ordinal) != true
+            )
+                problem = "partitions are missing";
             if (problem is not null)
                 FileHealing.Run(directory, path, problem, "rewritten", () => directory.Checkpoints.Write(name));
         }
@@ -96,19 +92,7 @@ internal static class CheckpointCheck
         string name,
         out string? problem,
         List<CheckpointEntry>? all = null
-    )
-    {
-        try
-        {
-            problem = null;
-            return OffsetCheckpointFile.Read(directory.Files, directory.Path, name, all);
-        }
-        catch (CheckpointException damaged)
-        {
-            problem = damaged.Reason;
-            return [];
-        }
-    }
+    ) => CheckpointException.Catch(() => OffsetCheckpointFile.Read(directory.Files, directory.Path, name, all), out problem) ?? [];
 
     // Each log would find its start, but the file also tells which logs are tiered, and Apache Kafka reads nothing else.
     private static Dictionary<TopicPartition, long> RestoreLogStarts(

@@ -25,8 +25,8 @@ internal static class FolderClaim
         if (!files.DirectoryExists(folder))
             return true;
         return files.ListDirectories(directory.Path).Contains(name)
-            && (PartitionMetadataFile.Read(files, folder, out CheckpointException? damage) ?? topicId) == topicId
-            && damage is null
+            && (PartitionMetadataFile.Read(files, folder, out string? problem) ?? topicId) == topicId
+            && problem is null
             && !DataFileNames.HasRecords(files, folder);
     }
 }

@@ -77,16 +77,12 @@ internal static class MetaPropertiesCopy
 
     private static MetaProperties? ReadOriginal(IFileSystem files, string path, out string problem)
     {
-        try
-        {
-            string? text = FileHealing.ReadStoredText(files, path);
-            problem = text is null ? FileHealing.Missing : "the ids have changed";
-            return text is null ? null : MetaProperties.Parse(path, text);
-        }
-        catch (CheckpointException damaged)
-        {
-            problem = damaged.Reason;
-            return null;
-        }
+        string? text = FileHealing.ReadStoredText(files, path);
+        MetaProperties? stored = CheckpointException.Catch(
+            () => text is null ? null : MetaProperties.Parse(path, text),
+            out string? damage
+        );
+        problem = damage ?? (text is null ? FileHealing.Missing : "the ids have changed");
+        return stored;
     }
 }

@@ -125,17 +125,12 @@ internal static class EpochCheck
             }
         }
 
-        try
-        {
-            string? text = FileHealing.ReadStoredText(log.Files, PathOf(log));
-            return LeaderEpochCheckpointFile.Parse(PathOf(log), text).AsSpan().SequenceEqual(epochs) ? null
-                : text is null ? FileHealing.Missing
-                : Contradicted;
-        }
-        catch (CheckpointException damaged)
-        {
-            return damaged.Reason;
-        }
+        string? text = FileHealing.ReadStoredText(log.Files, PathOf(log));
+        if (CheckpointException.Catch(() => LeaderEpochCheckpointFile.Parse(PathOf(log), text), out string? problem) is not { } stored)
+            return problem;
+        return stored.AsSpan().SequenceEqual(epochs) ? null
+            : text is null ? FileHealing.Missing
+            : Contradicted;
     }
 
     // The manifest does not confirm the first entry, which moves with the log start. Its last batch does, unless that is damaged.

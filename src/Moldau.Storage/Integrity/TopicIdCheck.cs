@@ -18,22 +18,22 @@ internal static class TopicIdCheck
     /// <summary>Determines the topic id of a log that is being opened, whose segments are known.</summary>
     public static void Open(LogState log, IReadOnlyList<string> names)
     {
-        Uuid? stored = PartitionMetadataFile.Read(log.Files, log.Folder, out CheckpointException? damage);
+        Uuid? stored = PartitionMetadataFile.Read(log.Files, log.Folder, out string? problem);
         bool isMetadata = log.Partition == WellKnown.ClusterMetadata;
-        Uuid? known = isMetadata ? (stored is null && damage is null ? null : Uuid.ClusterMetadata) : ManifestFile.TopicIdIn(names);
+        Uuid? known = isMetadata ? (stored is null && problem is null ? null : Uuid.ClusterMetadata) : ManifestFile.TopicIdIn(names);
         log.TopicId = known ?? stored ?? Uuid.Zero;
         // The file of a log without records may not have been flushed yet.
         bool isTorn = stored is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
-        if (known is null && damage is not null && !isTorn)
+        if (known is null && problem is not null && !isTorn)
         {
             // The log may be renamed to -stray, and the node must not lead with an empty one.
             log.Directory.Runs.Add(LossSign.TopicUnknown, log.Folder);
-            log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
+            log.Directory.Report(new DamagedFile(PathOf(log), problem, false, "the topic of the log is unknown"));
         }
         else if (known is not null && isTorn)
             Rewrite(log);
         else if (known is not null && known != stored)
-            Heal(log, damage?.Reason ?? ProblemOf(stored));
+            Heal(log, problem ?? ProblemOf(stored));
     }
 
     /// <summary>Checks the file of an open log. Called with <see cref="LogState.SwapGate"/> held.</summary>
@@ -47,16 +47,12 @@ internal static class TopicIdCheck
         // The scrubber reads what the disk has, and a log without records has had no flush.
         if (log.Flush.HasNewTopicId && log.End.Offset == 0)
             log.Files.FlushIfPresent(PathOf(log));
-        string path = PathOf(log);
-        try
-        {
-            if (PartitionMetadataFile.Parse(path, FileHealing.ReadStoredText(log.Files, path)) is var stored && stored != id)
-                Heal(log, ProblemOf(stored));
-        }
-        catch (CheckpointException damaged)
-        {
-            Heal(log, damaged.Reason);
-        }
+        string? text = FileHealing.ReadStoredText(log.Files, PathOf(log));
+        if (
+            CheckpointException.Catch(() => PartitionMetadataFile.Parse(PathOf(log), text), out string? problem) is var stored
+            && stored != id
+        )
+            Heal(log, problem ?? ProblemOf(stored));
     }
 
     /// <summary>

@@ -23,16 +23,10 @@ internal static class ProvenEndFile
     /// <summary>Returns the offsets; none if the file is missing or damaged. Blocking.</summary>
     public static Dictionary<TopicPartition, ProvenEnd> Read(IFileSystem files, string directory)
     {
-        try
-        {
-            List<CheckpointEntry> all = [];
-            OffsetCheckpointFile.Read(files, directory, Name, all);
-            return all.ToDictionary(static each => each.Partition, static each => new ProvenEnd(each.Offset, each.TopicId));
-        }
-        catch (CheckpointException)
-        {
+        List<CheckpointEntry> all = [];
+        if (CheckpointException.Catch(() => OffsetCheckpointFile.Read(files, directory, Name, all), out _) is null)
             return [];
-        }
+        return all.ToDictionary(static each => each.Partition, static each => new ProvenEnd(each.Offset, each.TopicId));
     }
 
     /// <summary>Replaces the file durably. Blocking.</summary>

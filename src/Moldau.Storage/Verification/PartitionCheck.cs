@@ -62,12 +62,12 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
 
     private void CheckTopicId()
     {
-        Uuid? stored = PartitionMetadataFile.Read(files, folder, out CheckpointException? damage);
+        Uuid? stored = PartitionMetadataFile.Read(files, folder, out string? problem);
         TopicId = stored is null ? null : ManifestFile.TopicIdIn(names) ?? stored;
         if (TopicId is null)
             findings.Damage(
                 Path.Join(folder, PartitionMetadataFile.Name),
-                damage?.Reason ?? "the topic's id is missing",
+                problem ?? "the topic's id is missing",
                 Response.Kept(UnknownTopic)
             );
     }
