@@ -49,6 +49,7 @@ public sealed class LogStore
         LogCleaner = new LogCleaner(this);
         Scrubber = new Scrubber(this);
         Vanished = new VanishedLogs(this);
+        ForgottenProducers = new Producers.ForgottenProducers(scheduler.Time);
         NewProducers = new Producers.NewProducers(options.Memory.State.Producers, scheduler.Time);
     }
 
@@ -153,7 +154,7 @@ public sealed class LogStore
     public IEnumerable<PartitionLog> Uncleanable => LogCleaner.Logs.Uncleanable;
 
     /// <summary>Gets the producers that logs have forgotten because they had too many.</summary>
-    public Producers.ForgottenProducers ForgottenProducers { get; } = new();
+    public Producers.ForgottenProducers ForgottenProducers { get; }
 
     /// <summary>Gets the logs whose folders were missing at the start.</summary>
     public VanishedLogs Vanished { get; }

@@ -24,13 +24,13 @@ public sealed class LogDirectory
 
     private readonly LogStore store;
     private readonly Lock namesGate = new();
+    private readonly WarningLimiter shortages;
     private Exception? failure;
     private bool namesUnflushed,
         removalsUnflushed;
     private int logCount;
     private long bytesSinceCheckpoint,
-        damagedFiles,
-        shortageLoggedMs = long.MinValue;
+        damagedFiles;
 
     internal LogDirectory(LogStore store, string path, Uuid id)
     {
@@ -38,6 +38,7 @@ public sealed class LogDirectory
         Path = path;
         BackgroundThreads = $"background flushes in {path}";
         Id = id;
+        shortages = new WarningLimiter(store.Scheduler.Time, TimeSpan.FromMilliseconds(Limits.ShortageMessageMs));
         Deletions = new DelayedDeletions(this, store.Files, store.Logger);
         Space = new VolumeSpace(store.Files, path);
         Io = new IoScheduler(this);
@@ -251,8 +252,7 @@ public sealed class LogDirectory
     }
 
     /// <summary>Reports that a log has forgotten producers at its limit.</summary>
-    internal void ProducersForgotten(TopicPartition partition, int count) =>
-        store.ForgottenProducers.Add(partition, count, UptimeMs, Logger);
+    internal void ProducersForgotten(TopicPartition partition, int count) => store.ForgottenProducers.Add(partition, count, Logger);
 
     /// <summary>Updates the number of logs.</summary>
     internal void CountLog(TopicPartition partition, int by)
@@ -303,9 +303,7 @@ public sealed class LogDirectory
                     Housekeeping.Wake();
                 return true;
             case DiskFailure.Exhausted or DiskFailure.InUse:
-                long now = UptimeMs,
-                    logged = Interlocked.Read(ref shortageLoggedMs);
-                if (now < logged + Limits.ShortageMessageMs || Interlocked.CompareExchange(ref shortageLoggedMs, now, logged) != logged)
+                if (!shortages.ShouldLog(out _))
                     return true;
                 if (cause is DiskException { Failure: DiskFailure.InUse })
                     LogMessages.FileInUse(Logger, Path, cause.Message);
