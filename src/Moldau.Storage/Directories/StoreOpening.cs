@@ -55,11 +55,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         DoubtCleanStop();
         store.LastRunFacts = lastRun.FactsOf(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
-        Change(_ => store.LastRegistration is null, static directory => directory.Runs.Void());
-        Change(
-            static directory => directory.Findings.HasFailedBefore,
-            directory => MarkerFile.FailedFlush.Remove(store.Files, directory.Path)
-        );
+        foreach (LogDirectory directory in Directories.Where(_ => store.LastRegistration is null))
+            directory.RunOrFail(directory.Runs.Void);
+        foreach (LogDirectory directory in Directories.Where(static each => each.Findings.HasFailedBefore))
+            directory.RunOrFail(() => MarkerFile.FailedFlush.Remove(store.Files, directory.Path));
         Array.ForEach(replays, Checkpoint);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
@@ -148,7 +147,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
         if (!directory.IsOffline && directory.Runs.Signs.Count > 0 && replay.Ends.Count > 0)
             directory.Attempt(directory.Checkpoints.WriteGuardedRecoveryPoints);
-        Change(each => each == directory && replay.HasStoredEnds, _ => ProvenEndFile.Remove(store.Files, directory.Path));
+        if (replay.HasStoredEnds)
+            directory.RunOrFail(() => ProvenEndFile.Remove(store.Files, directory.Path));
     }
 
     private Task InspectAsync() =>
@@ -243,12 +243,6 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             store.Memory.State.Producers.Loaded(1);
             progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, log.Partition));
         });
-
-    private void Change(Func<LogDirectory, bool> rule, Action<LogDirectory> change)
-    {
-        foreach (LogDirectory directory in Directories.Where(directory => !directory.IsOffline && rule(directory)))
-            directory.RunOrFail(() => change(directory));
-    }
 
     private LogDirectory Prepare(string path, bool hasMetadataOnly = false)
     {

@@ -55,7 +55,7 @@ public static class StrayTail
     private static void Copy(LogState log, TailPart part, string folder)
     {
         using IFile source = log.Files.Open(part.Path, FileOpen.Read),
-            target = log.Files.Open(Path.Join(folder, SegmentNames.File(part.BaseOffset, SegmentNames.Log)), FileOpen.CreateEmpty);
+            target = log.Files.Open(SegmentNames.PathIn(folder, part.BaseOffset, SegmentNames.Log), FileOpen.CreateEmpty);
         log.Directory.Written(FileCopy.Run(new FileRegion(source, part.Position, part.End - part.Position), target, 0));
         target.Flush();
     }

@@ -132,9 +132,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
     public void TruncateTo(long offset)
     {
         ArraySegment<AbortedTransaction> before = Entries;
-        int keep = before.Count;
-        while (keep > 0 && before[keep - 1].LastOffset >= offset)
-            keep--;
+        int keep = before.Count - EntriesFrom(offset).Count;
         if (keep == before.Count && !hasRest)
             return;
         lock (fileGate)

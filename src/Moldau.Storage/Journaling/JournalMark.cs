@@ -189,7 +189,7 @@ internal sealed class JournalMark
     }
 
     private static string PathOf(LogState log, in LogIncarnation incarnation) =>
-        Path.Join(log.Folder, SegmentNames.File(incarnation.JournalId, $".{incarnation.Number}{Suffix}"));
+        SegmentNames.PathIn(log.Folder, incarnation.JournalId, $".{incarnation.Number}{Suffix}");
 }
 
 /// <summary>Specifies whether a log has a <see cref="JournalMark"/>.</summary>

@@ -93,7 +93,7 @@ internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long
     private static IEnumerable<IGrouping<long, JournalEntry>> BySegment(List<JournalEntry> entries) =>
         entries.Where(static entry => entry.Kind != EntryKind.Epochs).GroupBy(static entry => entry.SegmentBase);
 
-    private string PathOf(long segmentBase) => Path.Join(folder, SegmentNames.File(segmentBase, SegmentNames.Log));
+    private string PathOf(long segmentBase) => SegmentNames.PathIn(folder, segmentBase, SegmentNames.Log);
 
     private bool Has(IFile file, in JournalEntry entry) => Read(file, entry.Position, entry.Bytes.Length).SequenceEqual(entry.Bytes.Span);
 

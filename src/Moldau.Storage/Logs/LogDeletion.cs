@@ -52,8 +52,5 @@ internal static class LogDeletion
     }
 
     private static void DeleteLater(LogState log, long offset, string suffix) =>
-        log.Directory.DeleteLater(
-            Path.Join(log.Folder, SegmentNames.File(offset, suffix) + SegmentNames.Deleted),
-            log.Config.FileDeleteDelayMs
-        );
+        log.Directory.DeleteLater(SegmentNames.PathIn(log.Folder, offset, suffix + SegmentNames.Deleted), log.Config.FileDeleteDelayMs);
 }

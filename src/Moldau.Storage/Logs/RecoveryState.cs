@@ -35,7 +35,7 @@ internal sealed class RecoveryState(LogState log)
     public List<string> RemovedFiles { get; } = [];
 
     /// <summary>Returns the path of the snapshot at an offset.</summary>
-    public string SnapshotPath(long offset) => Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
+    public string SnapshotPath(long offset) => SegmentNames.PathIn(log.Folder, offset, SegmentNames.Snapshot);
 
     /// <summary>Writes and adds a snapshot. The next flush of the log makes it durable.</summary>
     public void WriteSnapshot(long offset, byte[] content)

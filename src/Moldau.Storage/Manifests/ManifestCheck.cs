@@ -216,5 +216,5 @@ internal static class ManifestCheck
     private static bool IsAsRecorded(LogState log, RecordedSegment segment) =>
         log.Files.FileLength(PathOf(log, segment.BaseOffset)) == segment.Size;
 
-    private static string PathOf(LogState log, long offset) => Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log));
+    private static string PathOf(LogState log, long offset) => SegmentNames.PathIn(log.Folder, offset, SegmentNames.Log);
 }

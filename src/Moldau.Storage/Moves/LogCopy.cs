@@ -163,7 +163,7 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
         State.LogStartOffset = offset;
         State.End = new LogMark(offset, offset, 0);
         State.Producers.Clear(offset);
-        string snapshot = Path.Join(source.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
+        string snapshot = source.Recovery.SnapshotPath(offset);
         foreach (ProducerState producer in FromSource(() => ProducerSnapshotFile.Read(source.Files, snapshot)) ?? [])
             State.Producers.Load(producer);
         // The segments do not tell the transactions that began in the tier.

@@ -30,7 +30,7 @@ internal static class SegmentSplit
             return false;
         if (baseOffset == bound)
             return true;
-        string path = Path.Join(log.Folder, SegmentNames.File(baseOffset, SegmentNames.Log)),
+        string path = SegmentNames.PathIn(log.Folder, baseOffset, SegmentNames.Log),
             unfinished = path + SegmentNames.Cleaned;
         Copy(log.Files, segment, position, unfinished);
         log.Files.Rename(unfinished, path);

@@ -53,7 +53,7 @@ internal sealed class Replacement(LogState log, LogSegment segment, DamagedRange
     public bool IsCurrent =>
         !log.Closed && log.Truncations == truncations && segment.Damage == known && Array.IndexOf(log.Segments, segment) >= 0;
 
-    private string FilePath => Path.Join(log.Folder, SegmentNames.File(segment.BaseOffset, OwnLogFiles.RepairSuffix));
+    private string FilePath => SegmentNames.PathIn(log.Folder, segment.BaseOffset, OwnLogFiles.RepairSuffix);
 
     /// <summary>Returns the damaged range without bytes that has an offset; null if there is none.</summary>
     public DamagedRange? HoleAt(long offset) =>

@@ -11,13 +11,10 @@ namespace Moldau.Storage.Segments;
 /// Represents a segment of a log: a log file and its three indexes, named by the base offset. Appended to, truncated and renamed under the
 /// lock of the log. Searched without it, since <see cref="Size"/> is raised after the bytes are in the file.
 /// </summary>
-internal sealed class LogSegment
+/// <remarks><paramref name="firstSuffix"/> is appended to its file names while it is being cleaned.</remarks>
+internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long baseOffset, long createdMs, string firstSuffix = "")
 {
-    private readonly FileHandleCache cache;
-
-    // For the indexes, which are created at their first use: most segments are neither searched nor written. A rename uses them all.
-    private readonly string firstFolder,
-        firstSuffix;
+    // Created at their first use, with the first folder and suffix: most segments are neither searched nor written. A rename uses them all.
     private OffsetIndex? offsets;
     private TimeIndex? times;
     private TransactionIndex? transactions;
@@ -27,21 +24,11 @@ internal sealed class LogSegment
     private int bytesSinceIndexEntry;
     private bool isPreallocated;
 
-    /// <summary>Initializes a segment. <paramref name="suffix"/> is appended to its file names while it is being cleaned.</summary>
-    public LogSegment(FileHandleCache cache, string directory, long baseOffset, long createdMs, string suffix = "")
-    {
-        this.cache = cache;
-        (firstFolder, firstSuffix) = (directory, suffix);
-        BaseOffset = baseOffset;
-        CreatedMs = createdMs;
-        Log = new LogFile(cache, FirstPath(SegmentNames.Log));
-    }
-
     /// <summary>Gets the base offset: at most that of the first record.</summary>
-    public long BaseOffset { get; }
+    public long BaseOffset { get; } = baseOffset;
 
     /// <summary>Gets the time at which the segment was created or opened.</summary>
-    public long CreatedMs { get; private set; }
+    public long CreatedMs { get; private set; } = createdMs;
 
     /// <summary>
     /// Gets or sets how much earlier than <c>segment.ms</c> the segment is rolled. Null until it is needed, since a log is opened before
@@ -49,7 +36,7 @@ internal sealed class LogSegment
     /// </summary>
     public long? RollJitterMs { get; set; }
 
-    public LogFile Log { get; }
+    public LogFile Log { get; } = new(cache, SegmentNames.PathIn(firstFolder, baseOffset, SegmentNames.Log + firstSuffix));
 
     /// <summary>Gets the damaged ranges, in order.</summary>
     public DamagedRange[] Damage => Log.Damage;
@@ -362,7 +349,7 @@ internal sealed class LogSegment
     private static T SetOnce<T>(ref T? index, T created)
         where T : class => Interlocked.CompareExchange(ref index, created, null) ?? created;
 
-    private string FirstPath(string kind) => System.IO.Path.Join(firstFolder, SegmentNames.File(BaseOffset, kind + firstSuffix));
+    private string FirstPath(string kind) => SegmentNames.PathIn(firstFolder, BaseOffset, kind + firstSuffix);
 
     private void SetLength(int bytes)
     {
@@ -381,10 +368,10 @@ internal sealed class LogSegment
     /// <summary>Updates the paths after the folder was renamed.</summary>
     public void Relocate(string folder)
     {
-        Log.Relocate(System.IO.Path.Join(folder, SegmentNames.File(BaseOffset, SegmentNames.Log)));
-        Offsets.File.Relocate(System.IO.Path.Join(folder, SegmentNames.File(BaseOffset, SegmentNames.OffsetIndex)));
-        Times.File.Relocate(System.IO.Path.Join(folder, SegmentNames.File(BaseOffset, SegmentNames.TimeIndex)));
-        Transactions.Relocate(System.IO.Path.Join(folder, SegmentNames.File(BaseOffset, SegmentNames.TransactionIndex)));
+        Log.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.Log));
+        Offsets.File.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.OffsetIndex));
+        Times.File.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.TimeIndex));
+        Transactions.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.TransactionIndex));
     }
 
     /// <summary>Replaces one suffix of the file names by another. Files without the suffix keep their names.</summary>

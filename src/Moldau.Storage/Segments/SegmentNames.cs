@@ -25,6 +25,9 @@ internal static class SegmentNames
             of.suffix.CopyTo(target[Digits..]);
         });
 
+    /// <summary>Returns the path of that file in a folder.</summary>
+    public static string PathIn(string folder, long offset, string suffix) => Path.Join(folder, File(offset, suffix));
+
     /// <summary>Returns the offsets of the files with a suffix, in the order of their names.</summary>
     public static List<long> OffsetsIn(IReadOnlyList<string> names, string suffix)
     {

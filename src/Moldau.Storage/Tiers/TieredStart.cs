@@ -53,7 +53,7 @@ public sealed class TieredStart
             ErrorCode error = log.TruncateFullyAndStartAt((Offset)logStart, leaderEpoch);
             if (error != ErrorCode.None)
                 return error;
-            string path = Path.Join(state.Folder, SegmentNames.File(localStart, SegmentNames.Snapshot));
+            string path = state.Recovery.SnapshotPath(localStart);
             try
             {
                 log.Unlocked(() => WriteFiles(state, path));

@@ -39,7 +39,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
         EpochStart[]? epochs = isClosed && stored is not null ? new EpochTable(stored).Entries : null;
         for (int i = 0; i < segments.Length; i++)
         {
-            string path = Path.Join(folder, SegmentNames.File(segments[i], SegmentNames.Log));
+            string path = SegmentNames.PathIn(folder, segments[i], SegmentNames.Log);
             long next = i + 1 < segments.Length ? segments[i + 1] : long.MaxValue;
             var segment = new SegmentCheck(files, folder, segments[i], findings) { NextBaseOffset = next, Epochs = epochs };
             segment.Run(isOpen: !isClosed && i == segments.Length - 1, deep, position => progress(path, Bytes + position));

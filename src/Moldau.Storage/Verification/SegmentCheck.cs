@@ -23,10 +23,10 @@ internal sealed class SegmentCheck(IFileSystem files, string folder, long baseOf
         "a start does not see it; remove the segment's .index, .timeindex and .txnindex, and the next start rebuilds them"
     );
 
-    private readonly string log = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.Log)),
-        offsetPath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.OffsetIndex)),
-        timePath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.TimeIndex)),
-        transactionPath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.TransactionIndex));
+    private readonly string log = SegmentNames.PathIn(folder, baseOffset, SegmentNames.Log),
+        offsetPath = SegmentNames.PathIn(folder, baseOffset, SegmentNames.OffsetIndex),
+        timePath = SegmentNames.PathIn(folder, baseOffset, SegmentNames.TimeIndex),
+        transactionPath = SegmentNames.PathIn(folder, baseOffset, SegmentNames.TransactionIndex);
     private IReadOnlyList<AbortedTransaction> aborted = [];
     private int nextAborted;
 
