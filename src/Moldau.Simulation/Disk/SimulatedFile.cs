@@ -12,7 +12,6 @@ internal sealed class SimulatedFile : IFile
     private readonly string path;
     private readonly bool writable;
     private readonly int boot;
-    private int holds = 1; // the owner's
     private bool disposed;
     private bool flushFailed;
 
@@ -104,28 +103,13 @@ internal sealed class SimulatedFile : IFile
         return true;
     }
 
-    public bool TryHold()
-    {
-        if (holds == 0)
-            return false;
-        holds++;
-        return true;
-    }
-
-    public void Release()
-    {
-        holds--;
-        Invariant.That(holds >= 0);
-        if (holds == 0 && boot == disk.Boot)
-            disk.Closed(node);
-    }
-
     public void Dispose()
     {
         if (disposed)
             return;
         disposed = true;
-        Release();
+        if (boot == disk.Boot)
+            disk.Closed(node);
     }
 
     private void CheckWritable()
@@ -137,7 +121,7 @@ internal sealed class SimulatedFile : IFile
 
     private void Check()
     {
-        ObjectDisposedException.ThrowIf(holds == 0, this);
+        ObjectDisposedException.ThrowIf(disposed, this);
         if (boot != disk.Boot)
             throw new PowerCutException($"{path} was open in a process that is gone");
     }

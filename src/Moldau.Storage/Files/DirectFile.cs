@@ -43,9 +43,5 @@ internal sealed class DirectFile(PhysicalFile file, string path, bool writesThro
 
     public void SetLength(long length) => throw new NotSupportedException();
 
-    public bool TryHold() => false;
-
-    public void Release() { }
-
     public void Dispose() => file.Dispose();
 }

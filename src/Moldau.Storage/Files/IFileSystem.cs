@@ -127,11 +127,8 @@ public interface IFile : IRegionFile, IDisposable
     /// <summary>Gets whether <see cref="IRegionFile.ReadCached"/> can tell bytes in the page cache from those on the disk.</summary>
     bool TellsCached => true;
 
-    /// <summary>
-    /// Adds a reference to the open file, released by <see cref="IRegionFile.Release"/>: until then reads work, even after
-    /// <see cref="IDisposable.Dispose"/>. Returns false if the file is closed. Thread-safe.
-    /// </summary>
-    bool TryHold();
+    /// <summary>Closes the file. A response that shares its file with others has a reference of <see cref="OpenFile"/> instead.</summary>
+    void IRegionFile.Release() => Dispose();
 
     /// <summary>Writes bytes at a position and extends the file as needed.</summary>
     void Write(long position, ReadOnlySpan<byte> source);

@@ -4,14 +4,9 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
-/// <summary>
-/// Represents an open file of the operating system. Its handle closes when the owner has disposed it and all references are released, so
-/// that a response that is being sent keeps its file.
-/// </summary>
+/// <summary>Represents an open file of the operating system.</summary>
 internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
 {
-    private int holds = 1; // the owner's reference
-    private int disposed;
     private readonly Lock flushGate = new();
     private bool flushFailed;
     private bool? tellsCached;
@@ -88,31 +83,5 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public bool TryHold()
-    {
-        int seen = Volatile.Read(ref holds);
-        while (seen > 0)
-        {
-            int found = Interlocked.CompareExchange(ref holds, seen + 1, seen);
-            if (found == seen)
-                return true;
-            seen = found;
-        }
-
-        return false;
-    }
-
-    public void Release()
-    {
-        int left = Interlocked.Decrement(ref holds);
-        Moldau.Protocol.Invariant.That(left >= 0);
-        if (left == 0)
-            handle.Dispose();
-    }
-
-    public void Dispose()
-    {
-        if (Interlocked.Exchange(ref disposed, 1) == 0)
-            Release();
-    }
+    public void Dispose() => handle.Dispose();
 }

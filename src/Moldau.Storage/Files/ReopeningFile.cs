@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol;
 
 namespace Moldau.Storage.Files;
 
@@ -12,7 +11,6 @@ internal sealed class ReopeningFile(ReopeningFileSystem owner, IFile opened, Fil
     private readonly object gate = new();
     private readonly RecentWrites recent = new(time);
     private IFile? file = opened;
-    private int holds = 1; // the owner's reference
     private int calls;
     private bool isSuspended;
     private bool isDisposed;
@@ -75,33 +73,17 @@ internal sealed class ReopeningFile(ReopeningFileSystem owner, IFile opened, Fil
         }
     }
 
-    public bool TryHold()
+    public void Dispose()
     {
         lock (gate)
         {
-            if (holds > 0)
-                holds++;
-            return holds > 0;
-        }
-    }
-
-    public void Release()
-    {
-        lock (gate)
-        {
-            Invariant.That(holds > 0);
-            if (--holds > 0)
+            if (isDisposed)
                 return;
+            isDisposed = true;
             CloseHandle();
         }
 
         owner.Closed(this);
-    }
-
-    public void Dispose()
-    {
-        if (!Interlocked.Exchange(ref isDisposed, true))
-            Release();
     }
 
     /// <summary>Waits for the calls in progress and closes the handle. Further calls wait for <see cref="Resume"/>.</summary>
@@ -138,7 +120,7 @@ internal sealed class ReopeningFile(ReopeningFileSystem owner, IFile opened, Fil
         {
             while (isSuspended)
                 Monitor.Wait(gate);
-            ObjectDisposedException.ThrowIf(holds == 0, this);
+            ObjectDisposedException.ThrowIf(isDisposed, this);
             file ??= owner.Reopen(Path, mode == FileOpen.Read ? FileOpen.Read : FileOpen.ReadWrite);
             calls++;
             return new Call(this, file);

@@ -109,7 +109,7 @@ public sealed class ReopeningFileSystem : IFileSystem
     /// <summary>Opens a file that was closed for a rename.</summary>
     internal IFile Reopen(string path, FileOpen mode) => RetryWhileInUse(() => files.Open(path, mode));
 
-    /// <summary>Called by a file after its last reference is released.</summary>
+    /// <summary>Called by a file after it is closed.</summary>
     internal void Closed(ReopeningFile file)
     {
         if (!table.Remove(file))

@@ -48,9 +48,5 @@ internal sealed class RetryingFile(RetryingFileSystem owner, IFile file) : IFile
 
     public bool TryWriteBack(long position, int bytes, bool waits) => file.TryWriteBack(position, bytes, waits);
 
-    public bool TryHold() => file.TryHold();
-
-    public void Release() => file.Release();
-
     public void Dispose() => file.Dispose();
 }

@@ -64,10 +64,6 @@ internal sealed unsafe class UncachedFile : IFile
         return count;
     }
 
-    public bool TryHold() => false;
-
-    public void Release() { }
-
     public void Write(long position, ReadOnlySpan<byte> source) => throw new NotSupportedException();
 
     public void SetLength(long length) => throw new NotSupportedException();

@@ -133,10 +133,5 @@ internal sealed class DryRunFile(DryRunFileSystem owner, DryRunContent content, 
 
     public void Flush() { }
 
-    // Only the file on the disk has anything to close.
-    public bool TryHold() => disk?.TryHold() ?? true;
-
-    public void Release() => disk?.Release();
-
     public void Dispose() => disk?.Dispose();
 }

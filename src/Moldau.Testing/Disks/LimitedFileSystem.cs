@@ -99,10 +99,6 @@ internal sealed class LimitedFileSystem(IFileSystem inner) : IFileSystem
 
         public void Flush() => inner.Flush();
 
-        public bool TryHold() => inner.TryHold();
-
-        public void Release() => inner.Release();
-
         public void Dispose() => inner.Dispose();
     }
 }

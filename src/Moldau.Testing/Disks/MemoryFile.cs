@@ -6,9 +6,6 @@ namespace Moldau.Testing.Disks;
 /// <summary>Represents an open file of a <see cref="MemoryFileSystem"/>.</summary>
 internal sealed class MemoryFile(MemoryFileContent content, TimeProvider time) : IFile
 {
-    private int holds = 1; // the owner's reference
-    private int disposed;
-
     /// <summary>Gets null: there is nothing that sendfile could read.</summary>
     public SafeFileHandle? Handle => null;
 
@@ -30,25 +27,5 @@ internal sealed class MemoryFile(MemoryFileContent content, TimeProvider time) :
 
     public void Flush() { }
 
-    public bool TryHold()
-    {
-        int seen = Volatile.Read(ref holds);
-        while (seen > 0)
-        {
-            int found = Interlocked.CompareExchange(ref holds, seen + 1, seen);
-            if (found == seen)
-                return true;
-            seen = found;
-        }
-
-        return false;
-    }
-
-    public void Release() => Interlocked.Decrement(ref holds);
-
-    public void Dispose()
-    {
-        if (Interlocked.Exchange(ref disposed, 1) == 0)
-            Release();
-    }
+    public void Dispose() { }
 }

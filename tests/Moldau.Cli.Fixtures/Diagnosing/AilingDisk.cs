@@ -60,10 +60,6 @@ internal sealed class AilingDisk : IFileSystem
 
         public void Flush() => Thread.Sleep(disk.FlushTime);
 
-        public bool TryHold() => file.TryHold();
-
-        public void Release() => file.Release();
-
         public void Dispose() => file.Dispose();
     }
 }

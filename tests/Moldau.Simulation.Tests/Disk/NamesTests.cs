@@ -94,17 +94,14 @@ public sealed class NamesTests
     }
 
     [Fact]
-    public void A_held_file_is_readable_until_its_release_and_no_longer()
+    public void An_open_file_is_readable_until_its_release_and_no_longer()
     {
         SimulatedDisk disk = new(1);
         Make(disk, "/a", 3);
         IFile file = disk.Open("/a", FileOpen.Read);
-        Assert.True(file.TryHold());
-        file.Dispose();
         Assert.Equal(3, file.Read(0, new byte[3]));
         file.Release();
         Assert.Throws<ObjectDisposedException>(() => file.Read(0, new byte[3]));
-        Assert.False(file.TryHold());
     }
 
     [Fact]

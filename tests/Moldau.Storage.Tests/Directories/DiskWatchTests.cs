@@ -136,10 +136,6 @@ public sealed class DiskWatchTests
 
             public void Flush() => file.Flush();
 
-            public bool TryHold() => file.TryHold();
-
-            public void Release() => file.Release();
-
             public void Dispose() => file.Dispose();
         }
     }

@@ -168,20 +168,17 @@ public sealed class PhysicalFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void A_held_file_stays_readable_after_dispose_and_deletion_until_the_release()
+    public void An_open_file_stays_readable_after_its_deletion_until_the_release()
     {
         IFile file = files.Open(At("a"), FileOpen.OpenOrCreate);
         file.Write(0, "abc"u8);
-        Assert.True(file.TryHold());
-        file.Dispose();
-        file.Dispose();
         files.DeleteFile(At("a"));
         byte[] read = new byte[3];
         Assert.Equal(3, file.Read(0, read));
         Assert.False(file.Handle!.IsClosed);
         file.Release();
         Assert.True(file.Handle!.IsClosed);
-        Assert.False(file.TryHold());
+        file.Dispose();
     }
 
     [Fact]

@@ -101,10 +101,6 @@ internal sealed class SlowDisk(bool isCapped = true) : IFileSystem
 
         public void SetLength(long length) => file.SetLength(length);
 
-        public bool TryHold() => file.TryHold();
-
-        public void Release() => file.Release();
-
         public void Dispose() => file.Dispose();
     }
 }
