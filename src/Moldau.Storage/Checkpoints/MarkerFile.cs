@@ -42,6 +42,12 @@ public sealed record MarkerFile(string Name)
     /// <summary>Marks a log that stays closed after another program has run on it, because the checkpoints stop showing that.</summary>
     public static readonly MarkerFile Foreign = new(OwnLogFiles.Foreign);
 
+    /// <summary>
+    /// Marks a directory that must have a journal, which the marks of logs cannot tell: they outlast it. Created after the first two files
+    /// are durable and before they get entries, and deleted before them. No pattern that matches these files should match its name.
+    /// </summary>
+    internal static readonly MarkerFile ReplayRequired = new(OwnFiles.ReplayRequired);
+
     /// <summary>Creates the file without a flush, unless it exists.</summary>
     public void Write(IFileSystem files, string folder) => files.Open(Path.Join(folder, Name), FileOpen.OpenOrCreate).Dispose();
 

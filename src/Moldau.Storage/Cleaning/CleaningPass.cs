@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Scheduling;
 using Moldau.Storage.Segments;

@@ -2,7 +2,6 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Directories;
 

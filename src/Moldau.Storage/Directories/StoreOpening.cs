@@ -8,7 +8,6 @@ using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Directories;
 
@@ -339,11 +338,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.ReclaimSpace();
         foreach (FoundLog log in logs)
         {
-            string[] removed =
-            [
-                .. store.Files.ListFiles(log.Folder).Where(static name => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)),
-            ];
-            foreach (string name in removed)
+            foreach (string name in store.Files.ListFiles(log.Folder).Where(LeftoverFiles.IsDeleted))
                 store.Files.DeleteFile(Path.Join(log.Folder, name));
         }
 

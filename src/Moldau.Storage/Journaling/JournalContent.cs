@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 
@@ -44,7 +45,7 @@ internal sealed class JournalContent
     {
         string[] paths = JournalNames.PathsIn(directory);
         StoredHeader?[] headers = Array.ConvertAll(paths, path => StoredJournalFile.ReadHeader(files, path));
-        int required = JournalNames.AreRequired(files, directory)
+        int required = MarkerFile.ReplayRequired.Exists(files, directory)
             ? Math.Max(Limits.JournalFilesMin, headers.Max(static each => each?.Files ?? 0))
             : 0;
         List<(string, bool)> order =

@@ -1,3 +1,4 @@
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Journaling;
@@ -188,7 +189,8 @@ internal sealed class JournalRing(LogDirectory directory, long configuredBytes)
 
         if (Exists || labelled < Limits.JournalFilesMin)
             return;
-        JournalNames.Require(directory.Files, directory.Path);
+        MarkerFile.ReplayRequired.Write(directory.Files, directory.Path);
+        directory.Files.FlushDirectory(directory.Path);
         lock (gate)
             TakeFree();
     }

@@ -57,7 +57,7 @@ internal static class LeftoverFiles
 
     private static bool IsCleaned(string name) => name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal);
 
-    private static bool IsDeleted(string name) => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal);
+    public static bool IsDeleted(string name) => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal);
 
     private static void FinishCleaning(LogState log, IReadOnlyList<string> names)
     {

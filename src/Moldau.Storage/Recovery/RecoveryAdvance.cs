@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;

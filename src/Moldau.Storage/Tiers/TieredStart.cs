@@ -5,7 +5,6 @@ using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tiers;
 
