@@ -21,12 +21,10 @@ public sealed class PrivateFieldTests
     private static readonly PointAnswer Step = new(PointOutcome.Pending) { Shards = [(1, 200), (49, 0)] };
 
     private static readonly RefillReport Refills = new(
-        [new(0, RefillState.Done), new(70, RefillState.Running, "slow")],
-        [new(new TopicPartition("a", 1), 2, 3, 400, 1L << 41)]
-    )
-    {
-        HasTopic = true,
-    };
+        [new(0, (sbyte)RefillState.Done, null), new(70, (sbyte)RefillState.Running, "slow")],
+        [new("a", 1, 2, 3, 400, 1L << 41)],
+        HasTopic: true
+    );
 
     private static readonly RestorePlan Plan = new("cluster", "chosen", "result", 1L << 41)
     {
@@ -113,7 +111,7 @@ public sealed class PrivateFieldTests
         PointAnswer step = PointTag.AnswerOf(Read<DescribeClusterResponse>("DescribeClusterResponse.RestorePoint"));
         Assert.Equal(Step.Outcome, step.Outcome);
         Assert.Equal(Step.Shards.ToArray(), step.Shards.ToArray());
-        Assert.Equivalent(Refills, RefillTag.ReportOf(Read<DescribeClusterResponse>("DescribeClusterResponse.Refill")), strict: true);
+        Assert.Equivalent(Refills, Read<DescribeClusterResponse>("DescribeClusterResponse.Refill").Refill, strict: true);
         Assert.Equivalent(Plan, PlanTag.PlanOf(Read<DescribeClusterResponse>("DescribeClusterResponse.RestorePlan")), strict: true);
     }
 

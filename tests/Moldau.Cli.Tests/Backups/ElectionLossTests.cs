@@ -1,4 +1,3 @@
-using Moldau.Broker.Recovery.Refills;
 using Moldau.Commands.Topics;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -21,18 +20,13 @@ public sealed class ElectionLossTests
     {
         var reports = new SortedDictionary<int, RefillReport?>
         {
-            [1] = RefillTag.ReportOf(new DescribeClusterResponse()),
-            [2] = Sent(new LeaderlessReplica(Lines, endOffset, 0, 40, 500)),
-            [3] = Sent(new LeaderlessReplica(Lines, endOffset, 10, 60, 1000)),
+            [1] = null,
+            [2] = ReportOf(new SavedReplica(Lines.Topic, Lines.Partition, endOffset, 0, 40, 500)),
+            [3] = ReportOf(new SavedReplica(Lines.Topic, Lines.Partition, endOffset, 10, 60, 1000)),
         };
 
         Assert.Equal($"If broker 2 or 3 leads, {loss}", ElectionLoss.Of(reports)[Lines]);
     }
 
-    private static RefillReport? Sent(LeaderlessReplica replica)
-    {
-        var response = new DescribeClusterResponse();
-        RefillTag.Answer(response, new RefillReport([], [replica]));
-        return RefillTag.ReportOf(response);
-    }
+    private static RefillReport ReportOf(SavedReplica replica) => new([], [replica], HasTopic: false);
 }

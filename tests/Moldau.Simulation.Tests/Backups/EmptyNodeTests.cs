@@ -5,6 +5,7 @@ using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;
@@ -240,9 +241,7 @@ public sealed class EmptyNodeTests
                 await Task.WhenAll(cluster.Nodes.Skip(3).Select(cluster.StartAgainAsync));
                 await cluster.PauseAsync(5 * SavedCluster.Age);
 
-                Assert.All(cluster.Nodes.Skip(3), static node =>
-                    Assert.Equal(new LeaderlessReplica(new("lines", 0), 0, 0, 30, 0), Leaderless(node))
-                );
+                Assert.All(cluster.Nodes.Skip(3), static node => Assert.Equal(new SavedReplica("lines", 0, 0, 0, 30, 0), Leaderless(node)));
 
                 await ManagedClient.AskAsync(world.Driver, () => cluster.Client.Admin.Replicas.ElectLeadersAsync(ElectionType.Unclean));
 
@@ -289,7 +288,7 @@ public sealed class EmptyNodeTests
                 await Task.WhenAll(cluster.Nodes.Skip(3).Take(isOffline ? 1 : 2).Select(cluster.StartAgainAsync));
                 await cluster.PauseAsync(5 * SavedCluster.Age);
 
-                LeaderlessReplica replica = Leaderless(empty);
+                SavedReplica replica = Leaderless(empty);
                 Assert.Equal((0, 0, 30), (replica.EndOffset, replica.SavedFrom, replica.SavedTo));
             }
         );
@@ -379,7 +378,7 @@ public sealed class EmptyNodeTests
         return cluster;
     }
 
-    private static LeaderlessReplica Leaderless(SimulatedNode node) =>
+    private static SavedReplica Leaderless(SimulatedNode node) =>
         Assert.Single(node.Running!.Part<BackupPart>().Refills.Report(Uuid.Zero).Leaderless);
 
     private static async Task<string> LoseSavedAsync(SimulatedWorld world, SimulatedObjectStore store)

@@ -6,6 +6,7 @@ using Moldau.Broker.Recovery.Refills;
 using Moldau.Client.Admin;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Restore;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Clients;
@@ -163,8 +164,8 @@ public sealed class RestorePointTests
                 TopicCreation copy = await CopyAsync(cluster, beforeMs);
                 await cluster.PauseAsync(2 * TwoSweeps);
 
-                RefillProgress refill = Assert.Single(cluster.Nodes[0].Running!.Part<BackupPart>().Refills.Report(copy.Id).Refills);
-                Assert.Equal(RefillState.Done, refill.State);
+                PartitionRefill refill = Assert.Single(cluster.Nodes[0].Running!.Part<BackupPart>().Refills.Report(copy.Id).Refills);
+                Assert.Equal(RefillState.Done, (RefillState)refill.State);
                 Assert.StartsWith(gap, refill.Problem, StringComparison.Ordinal);
                 Assert.DoesNotContain(store.Memory.Keys, static key => key.StartsWith(OwnObjects.BackupCopies, StringComparison.Ordinal));
                 Assert.False(Has(store, "k0"));

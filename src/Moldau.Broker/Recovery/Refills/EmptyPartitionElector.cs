@@ -49,7 +49,11 @@ internal sealed class EmptyPartitionElector(
 
     // A backup that has never caught up may lack any number of records. Only an operator gives those up.
     private static HashSet<TopicPartition> EmptyIn(RefillReport? report) =>
-        [.. report?.Leaderless.Where(static each => each is { EndOffset: 0, SavedAtMs: > 0 }).Select(static each => each.Name) ?? []];
+        [
+            .. from each in report?.Leaderless ?? []
+            where each is { EndOffset: 0, SavedAtMs: > 0 }
+            select new TopicPartition(each.Topic, each.Partition),
+        ];
 
     // While a slow broker was asked, another may have restarted with its records, or the partition may have had a leader.
     private static bool IsUnchanged(Candidate candidate, MetadataImage before, MetadataImage now) =>
@@ -104,7 +108,7 @@ internal sealed class EmptyPartitionElector(
             );
             if (response.ErrorCode != 0)
                 Refused($"Asking broker {broker} for its empty replicas", response.ErrorCode);
-            return RefillTag.ReportOf(response);
+            return response.Refill;
         }
         catch (KafkaException)
         {

@@ -3,6 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Recovery.Refills;
@@ -25,34 +26,30 @@ internal sealed class RefillReporter(
     public RefillReport Report(Uuid topicId)
     {
         // First, so that each refill that has ended by then is found.
-        RefillProgress[] led =
+        PartitionRefill[] led =
         [
             .. from partition in hosted.All
             where partition.TopicId == topicId && partition.Leadership.Leader == services.NodeId
-            select new RefillProgress(partition.Name.Partition, RefillState.Unknown),
+            select new PartitionRefill(partition.Name.Partition, (sbyte)RefillState.Unknown, null),
         ];
-        return new RefillReport([.. refill.ProgressOf(topicId).UnionBy(led, static each => each.Partition)], [.. Leaderless(known())])
-        {
-            HasTopic = metadata.Image.Topics.Find(topicId) is not null,
-        };
+        return new RefillReport(
+            [.. refill.ProgressOf(topicId).UnionBy(led, static each => each.Partition)],
+            [.. Leaderless(known())],
+            HasTopic: metadata.Image.Topics.Find(topicId) is not null
+        );
     }
 
-    private IEnumerable<LeaderlessReplica> Leaderless(BackupState state)
+    private IEnumerable<SavedReplica> Leaderless(BackupState state)
     {
         // The leaders of tiered partitions fill __remote_log_metadata from the store. One that cannot would give its segments up.
         long completeAtMs = services.TakesPoints && state.Cover() is { UnsavedPartitions: 0 } cover ? cover.CompleteAtMs : 0;
         foreach (HostedPartition partition in hosted.All.Where(static each => each.Leadership.Leader < 0))
         {
-            if (partition.Name.Topic == TopicNames.RemoteLogMetadata)
-                yield return new(partition.Name, partition.LogEndOffset, 0, 0, completeAtMs);
-            else if (state.Find(partition.TopicId, partition.Name.Partition) is { } saved)
-                yield return new(
-                    partition.Name,
-                    partition.LogEndOffset,
-                    saved.Log.StartOffset,
-                    saved.Log.EndOffset,
-                    state.SavedAtMs(saved)
-                );
+            (string topic, int number) = partition.Name;
+            if (topic == TopicNames.RemoteLogMetadata)
+                yield return new(topic, number, partition.LogEndOffset, 0, 0, completeAtMs);
+            else if (state.Find(partition.TopicId, number) is { } saved)
+                yield return new(topic, number, partition.LogEndOffset, saved.Log.StartOffset, saved.Log.EndOffset, state.SavedAtMs(saved));
         }
     }
 }

@@ -7,6 +7,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
@@ -51,11 +52,12 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     }
 
     /// <summary>Returns the refills of a topic since the start of the node, as far as it still has their logs.</summary>
-    public IEnumerable<RefillProgress> ProgressOf(Uuid topicId) =>
+    public IEnumerable<PartitionRefill> ProgressOf(Uuid topicId) =>
         from each in begun
         where each.Value.Name.TopicId == topicId && each.Value.IsWanted()
         orderby each.Value.Name.Partition
-        select each.Value.Progress;
+        let progress = each.Value.Progress
+        select new PartitionRefill(each.Value.Name.Partition, (sbyte)progress.State, progress.Problem);
 
     /// <summary>Ends the work. The next start begins it again.</summary>
     public Task StopAsync()
@@ -116,7 +118,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
             log.PrepareFirstAppend();
         });
         services.Logger.TopicRestored(name, log.LogStartOffset, filler.EndOffset);
-        refill.Progress = new(name.Partition, RefillState.Done, gaps.IsEmpty ? null : string.Join(' ', gaps.Take(ReportedGapsMax)));
+        refill.Progress = new(RefillState.Done, gaps.IsEmpty ? null : string.Join(' ', gaps.Take(ReportedGapsMax)));
     }
 
     private async Task<SavedLogWriter?> DownloadAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
@@ -254,7 +256,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         {
             get => Volatile.Read(ref field);
             set => Volatile.Write(ref field, value);
-        } = new(change.Partition, RefillState.Running);
+        } = new(RefillState.Running);
 
         protected override Task<NextTurn> TurnAsync(CancellationToken stopped) => owner.TurnAsync(this, stopped);
     }

@@ -1,6 +1,6 @@
-using Moldau.Broker.Recovery.Refills;
 using Moldau.Commands.Storage;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Commands.Topics;
@@ -13,13 +13,13 @@ internal static class ElectionLoss
         (
             from answer in reports
             from replica in answer.Value?.Leaderless ?? []
-            group (Broker: answer.Key, Replica: replica) by replica.Name
+            group (Broker: answer.Key, Replica: replica) by new TopicPartition(replica.Topic, replica.Partition)
         ).ToDictionary(static partition => partition.Key, static partition => Describe([.. partition]));
 
-    private static string Describe((int Broker, LeaderlessReplica Replica)[] replicas)
+    private static string Describe((int Broker, SavedReplica Replica)[] replicas)
     {
         // Brokers read the backup at different times.
-        LeaderlessReplica saved = replicas.Select(static each => each.Replica).MaxBy(static each => each.SavedAtMs)!;
+        SavedReplica saved = replicas.Select(static each => each.Replica).MaxBy(static each => each.SavedAtMs);
         IEnumerable<string> outcomes =
             from each in replicas
             group each.Broker by each.Replica.EndOffset into same
@@ -27,7 +27,7 @@ internal static class ElectionLoss
         return string.Join(' ', outcomes);
     }
 
-    private static string Outcome(long endOffset, LeaderlessReplica saved)
+    private static string Outcome(long endOffset, SavedReplica saved)
     {
         long nowMs = OfflineNode.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         bool hasTime = saved.SavedAtMs > 0 && !PointRules.IsFuture(saved.SavedAtMs, nowMs);

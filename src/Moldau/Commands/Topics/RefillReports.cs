@@ -1,4 +1,3 @@
-using Moldau.Broker.Recovery.Refills;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -31,7 +30,7 @@ internal static class RefillReports
                 );
                 return response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
                     ? throw KafkaException.Of(ErrorCode.ClusterAuthorizationFailed, "the backup", response.ErrorMessage)
-                    : (broker, RefillTag.ReportOf(response));
+                    : (broker, response.Refill);
             }
             catch (KafkaException e) when (e.Code != ErrorCode.ClusterAuthorizationFailed)
             {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Moldau.Broker.Recovery.Refills;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -7,6 +6,7 @@ using Moldau.Operations;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Commands.Topics;
 
@@ -63,7 +63,7 @@ internal static class TopicElectCommand
         Dictionary<TopicPartition, string> losses = ElectionLoss.Of(reports);
         ILookup<TopicPartition, long> savedEnds = reports
             .Values.SelectMany(static each => each?.Leaderless ?? [])
-            .ToLookup(static each => each.Name, static each => each.SavedTo);
+            .ToLookup(static each => new TopicPartition(each.Topic, each.Partition), static each => each.SavedTo);
         if (isUnclean && topic is null && !DryRun.IsRequested(session))
             await WarnOfHiddenTopicsAsync(session);
         var report = new ResultReport(session.Json, DryRun.Verb(session, "elected", "elect"));
