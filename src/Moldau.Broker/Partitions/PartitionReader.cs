@@ -1,7 +1,9 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Partitions;
 
@@ -12,6 +14,8 @@ namespace Moldau.Broker.Partitions;
 /// </remarks>
 internal sealed class PartitionReader(HostedPartition partition)
 {
+    private static readonly FoundOffset Unreachable = new(TierAccess.Unreachable, null);
+
     private readonly PartitionLog log = partition.Log;
 
     /// <summary>
@@ -37,8 +41,20 @@ internal sealed class PartitionReader(HostedPartition partition)
     /// OFFSET_OUT_OF_RANGE if the log start has passed them, REQUEST_TIMED_OUT after a cancellation, and others after which clients try
     /// again.
     /// </summary>
-    public ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation) =>
-        TierAccess.ReadAsync(log, partition.Remote, range, cancellation);
+    public async ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation)
+    {
+        if (partition.Remote is not { } remote)
+            return PartitionRead.Failed(TierAccess.Unreachable, log.LogStartOffset);
+        try
+        {
+            RemoteRead read = await remote.ReadAsync(range, cancellation);
+            return ResultOf(read, range, log.LogStartOffset);
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return PartitionRead.Failed(ErrorCode.RequestTimedOut, log.LogStartOffset);
+        }
+    }
 
     /// <summary>Returns the bytes between two offsets, for fetches with a minimum size. Cold records reach any minimum.</summary>
     public long BytesBetween(long from, long to) =>
@@ -54,5 +70,97 @@ internal sealed class PartitionReader(HostedPartition partition)
     /// <summary>Finds the first record at or after a timestamp, or one of the <see cref="SpecialOffsets"/>, committed or not.</summary>
     /// <remarks>The cancellation ends the wait for the tier, with REQUEST_TIMED_OUT.</remarks>
     public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>
-        OffsetLookups.FindAsync(log, partition.Remote, timestamp, threads, cancellation);
+        timestamp switch
+        {
+            SpecialOffsets.Latest => new(Found(new TimestampedOffset(-1, log.LogEndOffset, log.LatestEpoch))),
+            SpecialOffsets.Earliest => new(Found(log.EarliestOffset)),
+            SpecialOffsets.EarliestLocal => new(At(log.LocalStartOffset)),
+            SpecialOffsets.LatestTiered or SpecialOffsets.EarliestPendingUpload => new(EndOfTier(timestamp)),
+            _ => new(SearchAsync(timestamp, threads, cancellation)),
+        };
+
+    private static PartitionRead ResultOf(in RemoteRead read, in ReadRange range, long logStart)
+    {
+        // The metadata of the tier and the start of this replica arrive separately. Only the start says that records are deleted.
+        if (read.Error == ErrorCode.OffsetOutOfRange && range.From >= logStart)
+            return PartitionRead.Failed(TierAccess.Unreachable, logStart);
+        if (read.Error != ErrorCode.None)
+            return PartitionRead.Failed(read.Error, logStart);
+        return new PartitionRead(ErrorCode.None, read.Records, logStart)
+        {
+            Aborted = range.Aborted == AbortedLookup.All ? read.Aborted : null,
+            FindAborted = range.Aborted == AbortedLookup.OnDemand ? SearchIn(read.Aborted) : null,
+        };
+    }
+
+    private static AbortedSearch SearchIn(IReadOnlyList<AbortedTransaction> all) =>
+        (long from, long before, bool _, out ErrorCode error) =>
+        {
+            error = ErrorCode.None;
+            return [.. all.Where(each => each.LastOffset >= from && each.FirstOffset < before).OrderBy(static each => each.LastOffset)];
+        };
+
+    private static FoundOffset Found(TimestampedOffset? offset) => new(ErrorCode.None, offset);
+
+    private FoundOffset At(long offset) => Found(new TimestampedOffset(-1, (Offset)offset, log.EpochForOffset((Offset)offset)));
+
+    // As in Kafka, offset -1 says that there is none.
+    private FoundOffset EndOfTier(long timestamp)
+    {
+        if (!log.Config.IsTiered)
+            return At(-1);
+        if (partition.Remote?.HighestOffset is not { } highest)
+            return Unreachable;
+        if (timestamp == SpecialOffsets.LatestTiered)
+            return At(highest);
+        long start = log.LogStartOffset;
+        return At(highest < 0 && log.HasColdRecords() ? -1 : Math.Max(highest + 1, start));
+    }
+
+    // The disk is searched first, although a record in the tier wins: the other way round, a segment could be copied and removed between
+    // the two searches, and neither would find it.
+    private async Task<FoundOffset> SearchAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation)
+    {
+        IRemotePart? remote = partition.Remote;
+        FoundOffset local = await SearchLocalAsync(timestamp, threads);
+        if (local.Error != ErrorCode.None || !log.HasColdRecords())
+            return local;
+        FoundOffset tiered = remote is null ? Unreachable : await SearchTierAsync(remote, timestamp, cancellation);
+        if (tiered.Error != ErrorCode.None || local.Found is not { } near)
+            return tiered;
+        if (tiered.Found is not { } far)
+            return local;
+        if (timestamp == SpecialOffsets.MaxTimestamp && far.TimestampMs != near.TimestampMs)
+            return far.TimestampMs > near.TimestampMs ? tiered : local;
+        return far.Offset < near.Offset ? tiered : local;
+    }
+
+    private static async Task<FoundOffset> SearchTierAsync(IRemotePart remote, long timestamp, CancellationToken cancellation)
+    {
+        try
+        {
+            return timestamp == SpecialOffsets.MaxTimestamp
+                ? await remote.FindLargestTimestampAsync(cancellation)
+                : await remote.FindByTimeAsync(timestamp, cancellation);
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return new FoundOffset(ErrorCode.RequestTimedOut, null);
+        }
+    }
+
+    private async Task<FoundOffset> SearchLocalAsync(long timestamp, DirectoryThreads threads)
+    {
+        TimestampedOffset? found = null;
+        ErrorCode error = ErrorCode.None;
+        await log.Directory.Memory.DecompressAsync(
+            search => threads.RunAsync(log.Directory.Path, search),
+            () =>
+                found =
+                    timestamp == SpecialOffsets.MaxTimestamp
+                        ? log.OffsetOfMaxTimestamp(out error)
+                        : log.OffsetForTimestamp(timestamp, out error)
+        );
+        return new FoundOffset(error, found);
+    }
 }
