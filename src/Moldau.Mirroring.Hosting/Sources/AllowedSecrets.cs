@@ -1,4 +1,5 @@
 using Moldau.Metadata.Configuration;
+using Moldau.Services.Providers;
 
 namespace Moldau.Mirroring.Hosting.Sources;
 
@@ -11,8 +12,7 @@ internal sealed class AllowedSecrets(IReadOnlyList<string> entries)
 {
     public const string Key = "moldau.mirror.secrets";
 
-    private const int FileBytesMax = 1 << 20,
-        LinksMax = 40;
+    private const int FileBytesMax = 1 << 20;
 
     /// <summary>Returns the secret. As in <c>moldau apply</c>, the line end of a file is no part of it.</summary>
     public string Read(SecretReference reference)
@@ -30,8 +30,8 @@ internal sealed class AllowedSecrets(IReadOnlyList<string> entries)
         if (!Path.IsPathFullyQualified(path) || path.Contains('\0', StringComparison.Ordinal))
             throw new IOException($"{path} is not an absolute path");
         // Kubernetes mounts each secret as a link into a directory that is a link too.
-        var file = new FileInfo(WithoutLinks(path));
-        if (!entries.Where(Path.IsPathFullyQualified).Any(each => IsWithin(file.FullName, WithoutLinks(each))))
+        var file = new FileInfo(RealPaths.Of(path));
+        if (!entries.Where(Path.IsPathFullyQualified).Any(each => RealPaths.IsWithin(file.FullName, RealPaths.Of(each))))
             throw new IOException($"{Key} does not allow {path}");
         // Pipes and devices, which could block or never end, have no length.
         if (!file.Exists || file.Length is 0 or > FileBytesMax)
@@ -40,30 +40,6 @@ internal sealed class AllowedSecrets(IReadOnlyList<string> entries)
         byte[] content = new byte[file.Length];
         stream.ReadExactly(content);
         return content;
-    }
-
-    private static bool IsWithin(string path, string directory) =>
-        (path + Path.DirectorySeparatorChar).StartsWith(
-            Path.EndsInDirectorySeparator(directory) ? directory : directory + Path.DirectorySeparatorChar,
-            StringComparison.Ordinal
-        );
-
-    // Also for a path that does not exist.
-    private static string WithoutLinks(string path)
-    {
-        int links = 0;
-        return Follow(Path.GetFullPath(path));
-
-        string Follow(string full)
-        {
-            if (Path.GetDirectoryName(full) is not { } parent)
-                return full;
-            string directory = Follow(parent),
-                entry = Path.Join(directory, Path.GetFileName(full));
-            return new FileInfo(entry).LinkTarget is not { } target ? entry
-                : ++links > LinksMax ? throw new IOException($"{path} has too many symbolic links")
-                : Follow(Path.GetFullPath(target, directory));
-        }
     }
 
     private string ReadVariable(string name)

@@ -43,9 +43,5 @@ internal sealed class AllowedPaths(IConfigSources sources, string? text, bool is
     }
 
     /// <summary>Returns whether a path without links is listed, or lies below a listed directory.</summary>
-    public bool Contains(string real) => Array.Exists(roots, root => IsWithin(real, root));
-
-    private static bool IsWithin(string path, string root) =>
-        path == root
-        || path.StartsWith(Path.EndsInDirectorySeparator(root) ? root : root + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+    public bool Contains(string real) => Array.Exists(roots, root => RealPaths.IsWithin(real, root));
 }
