@@ -119,22 +119,15 @@ public sealed class BrokerNode
     public async Task StartAsync(CancellationToken cancellation = default, IProgress<RecoveryProgress>? progress = null)
 #pragma warning restore CA1068
     {
-        await lifeGate.WaitAsync(cancellation);
-        try
-        {
-            if (running is not null)
-                throw new InvalidOperationException("the node has already been started");
-            MemoryOptions.Warn(options, Memory, logger);
-            new MemoryLog(Memory, scheduler.Time, logger).Start();
-            inheritance = new Inheritance(options, files, scheduler, logger) { StoreProviders = StoreProviders };
-            await inheritance.LoadAsync(cancellation);
-            for (bool isRestarted = false; await StartPartsAsync(isRestarted, progress, cancellation) is { } cluster; isRestarted = true)
-                await scheduler.RunBlocking(() => NodeIdentity.Join(options, files, cluster));
-        }
-        finally
-        {
-            lifeGate.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(lifeGate, cancellation);
+        if (running is not null)
+            throw new InvalidOperationException("the node has already been started");
+        MemoryOptions.Warn(options, Memory, logger);
+        new MemoryLog(Memory, scheduler.Time, logger).Start();
+        inheritance = new Inheritance(options, files, scheduler, logger) { StoreProviders = StoreProviders };
+        await inheritance.LoadAsync(cancellation);
+        for (bool isRestarted = false; await StartPartsAsync(isRestarted, progress, cancellation) is { } cluster; isRestarted = true)
+            await scheduler.RunBlocking(() => NodeIdentity.Join(options, files, cluster));
     }
 
     /// <summary>
@@ -151,19 +144,12 @@ public sealed class BrokerNode
 
     private async Task EndAsync(bool isCrash)
     {
-        await lifeGate.WaitAsync();
-        try
-        {
-            if (running is null || completion.Task.IsCompleted)
-                return;
-            logger.Stopping(options.NodeId);
-            await running.StopAsync(clean: Failure is null && !isCrash);
-            completion.TrySetResult(Failure is null ? NodeExit.Stopped : NodeExit.Failed);
-        }
-        finally
-        {
-            lifeGate.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(lifeGate, CancellationToken.None);
+        if (running is null || completion.Task.IsCompleted)
+            return;
+        logger.Stopping(options.NodeId);
+        await running.StopAsync(clean: Failure is null && !isCrash);
+        completion.TrySetResult(Failure is null ? NodeExit.Stopped : NodeExit.Failed);
     }
 
     // Returns the cluster that the node has to join instead of the one that it has proposed; null when it has started.

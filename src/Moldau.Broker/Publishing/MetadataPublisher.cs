@@ -97,46 +97,32 @@ internal sealed class MetadataPublisher(
 
     private async Task PublishAsync()
     {
-        await turn.WaitAsync();
-        try
-        {
-            batchesTaken = 0;
-            MetadataImage next = delta.Apply(last);
-            cache.Upcoming = next.Cluster;
-            // Opening, creating and deleting logs blocks on the disk.
-            if (partitions?.HasWork(delta, next) == true)
-                await Scheduler.RunBlockingOn(OwnThreads, () => partitions.Apply(delta, next));
-            foreach (IMetadataObserver observer in observers)
-                observer.MetadataChanged(delta, next);
-            cache.Publish(next);
-            cache.Upcoming = null;
-            partitions?.Published();
-            delta = new MetadataDelta(next);
-            snapshots.Published(next);
-            if (partitions?.HasPostponed == true)
-                Schedule(NextTurn.After(PostponedPartitionRetry));
-        }
-        finally
-        {
-            turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
+        batchesTaken = 0;
+        MetadataImage next = delta.Apply(last);
+        cache.Upcoming = next.Cluster;
+        // Opening, creating and deleting logs blocks on the disk.
+        if (partitions?.HasWork(delta, next) == true)
+            await Scheduler.RunBlockingOn(OwnThreads, () => partitions.Apply(delta, next));
+        foreach (IMetadataObserver observer in observers)
+            observer.MetadataChanged(delta, next);
+        cache.Publish(next);
+        cache.Upcoming = null;
+        partitions?.Published();
+        delta = new MetadataDelta(next);
+        snapshots.Published(next);
+        if (partitions?.HasPostponed == true)
+            Schedule(NextTurn.After(PostponedPartitionRetry));
     }
 
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        await turn.WaitAsync(CancellationToken.None);
-        try
-        {
-            stopped.ThrowIfCancellationRequested();
-            IReadOnlyList<PartitionChange> opened = await Scheduler.ComputeOn(OwnThreads, () => partitions!.OpenPostponed(cache.Image));
-            foreach (IMetadataObserver observer in observers)
-                observer.PartitionsOpened(opened);
-            partitions!.Published();
-            return partitions.HasPostponed ? NextTurn.After(PostponedPartitionRetry) : NextTurn.WhenWoken;
-        }
-        finally
-        {
-            turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
+        stopped.ThrowIfCancellationRequested();
+        IReadOnlyList<PartitionChange> opened = await Scheduler.ComputeOn(OwnThreads, () => partitions!.OpenPostponed(cache.Image));
+        foreach (IMetadataObserver observer in observers)
+            observer.PartitionsOpened(opened);
+        partitions!.Published();
+        return partitions.HasPostponed ? NextTurn.After(PostponedPartitionRetry) : NextTurn.WhenWoken;
     }
 }

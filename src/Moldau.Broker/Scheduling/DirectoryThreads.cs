@@ -22,14 +22,7 @@ internal sealed class DirectoryThreads(IScheduler scheduler)
     public async Task RunAsync(string directory, Action work)
     {
         SemaphoreSlim turn = turns.GetOrAdd(directory, static _ => new SemaphoreSlim(RequestThreadsPerDirectory));
-        await turn.WaitAsync();
-        try
-        {
-            await scheduler.RunBlockingOn(directory, work);
-        }
-        finally
-        {
-            turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
+        await scheduler.RunBlockingOn(directory, work);
     }
 }

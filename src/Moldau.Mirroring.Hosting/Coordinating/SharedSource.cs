@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Mirroring.Hosting.Coordinating;
 
@@ -18,7 +19,7 @@ internal sealed class SharedSource(MirrorHost host, Mirror mirror, CancellationT
     /// <exception cref="KafkaException">The source cannot be used, or the work has failed.</exception>
     public async Task<T> UseAsync<T>(Func<KafkaClient, CancellationToken, Task<T>> work)
     {
-        await turn.WaitAsync(CancellationToken.None);
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
         try
         {
             stopping.ThrowIfCancellationRequested();
@@ -33,10 +34,6 @@ internal sealed class SharedSource(MirrorHost host, Mirror mirror, CancellationT
             if (failure is KafkaException)
                 throw;
             throw MirrorException.Invalid($"the source is not understood: {failure.Message}");
-        }
-        finally
-        {
-            turn.Release();
         }
     }
 

@@ -3,6 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Record = Moldau.Protocol.Batches.Record;
 
@@ -30,29 +31,22 @@ internal sealed class StateLog(MirrorHost host, IPartition partition, LeaderEpoc
     /// <exception cref="MirrorException">The function refuses, or the records are not known to be committed.</exception>
     public async Task ChangeAsync(Func<CoordinatorState, IEnumerable<StateRecord>> change, CancellationToken cancellation)
     {
-        await turn.WaitAsync(CancellationToken.None);
-        try
-        {
-            // A write whose wait has ended may be committed since.
-            await CatchUpAsync(cancellation);
-            if (change(state).ToList() is not { Count: > 0 } records)
-                return;
-            using var batch = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = (Offset)replayedTo, LeaderEpoch = epoch });
-            long nowMs = host.NowMs;
-            foreach (StateRecord record in records)
-                batch.Append(nowMs, Encoding.UTF8.GetBytes(record.Key), record.Value);
-            AppendResult result = default;
-            await partition.RunBlockingAsync(host.Threads, () =>
-                result = partition.Writer.AppendCopied(batch.Build(), epoch, WriteMode.Mirror)
-            );
-            Check(result.Error);
-            Check(await host.CommitAsync(partition, replayedTo + records.Count, epoch, cancellation));
-            (state, replayedTo) = (records.Aggregate(state, static (known, record) => known.Replay(record)), replayedTo + records.Count);
-        }
-        finally
-        {
-            turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
+        // A write whose wait has ended may be committed since.
+        await CatchUpAsync(cancellation);
+        if (change(state).ToList() is not { Count: > 0 } records)
+            return;
+        using var batch = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = (Offset)replayedTo, LeaderEpoch = epoch });
+        long nowMs = host.NowMs;
+        foreach (StateRecord record in records)
+            batch.Append(nowMs, Encoding.UTF8.GetBytes(record.Key), record.Value);
+        AppendResult result = default;
+        await partition.RunBlockingAsync(host.Threads, () =>
+            result = partition.Writer.AppendCopied(batch.Build(), epoch, WriteMode.Mirror)
+        );
+        Check(result.Error);
+        Check(await host.CommitAsync(partition, replayedTo + records.Count, epoch, cancellation));
+        (state, replayedTo) = (records.Aggregate(state, static (known, record) => known.Replay(record)), replayedTo + records.Count);
     }
 
     /// <summary>Commits records that do not depend on each other, in batches of a bounded size.</summary>

@@ -71,20 +71,13 @@ internal sealed class RemoteLogShard(int number, RemoteLogShardTable owner, ISch
     public async Task CatchUpAsync()
     {
         long begunBefore = Volatile.Read(ref catchUpsBegun);
-        await catchingUp.WaitAsync();
-        try
-        {
-            if (lastCatchUp > begunBefore)
-                return;
-            long turn = Interlocked.Increment(ref catchUpsBegun);
-            await ReadToEndAsync(RequireLeader());
-            if (Interlocked.Exchange(ref lastCatchUp, turn) == 0)
-                owner.Loaded(this);
-        }
-        finally
-        {
-            catchingUp.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(catchingUp, CancellationToken.None);
+        if (lastCatchUp > begunBefore)
+            return;
+        long turn = Interlocked.Increment(ref catchUpsBegun);
+        await ReadToEndAsync(RequireLeader());
+        if (Interlocked.Exchange(ref lastCatchUp, turn) == 0)
+            owner.Loaded(this);
     }
 
     /// <summary>Replays the answer to a fetch.</summary>

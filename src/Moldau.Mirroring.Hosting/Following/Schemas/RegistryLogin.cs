@@ -4,6 +4,7 @@ using System.Text;
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Mirroring.Hosting.Sources;
+using Moldau.Protocol.Transport;
 using Moldau.Security.Sasl.Jaas;
 
 namespace Moldau.Mirroring.Hosting.Following.Schemas;
@@ -53,22 +54,15 @@ internal sealed class RegistryLogin(MirrorHost host, MirrorDefinition definition
     private async Task<Session> OpenAsync(Uri address)
     {
         string server = address.GetLeftPart(UriPartial.Authority);
-        await turn.WaitAsync(CancellationToken.None);
-        try
-        {
-            (Session? current, Session? replaced) = sessions.GetValueOrDefault(server);
-            if (current is { IsRefused: false } && host.Time.GetElapsedTime(current.OpenedAt) < SessionAge)
-                return current;
-            Session next = null!;
-            await host.Scheduler.RunBlocking(() => next = Create(address));
-            replaced?.Connections.Dispose();
-            sessions[server] = (next, current);
-            return next;
-        }
-        finally
-        {
-            turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.TakeAsync(turn, CancellationToken.None);
+        (Session? current, Session? replaced) = sessions.GetValueOrDefault(server);
+        if (current is { IsRefused: false } && host.Time.GetElapsedTime(current.OpenedAt) < SessionAge)
+            return current;
+        Session next = null!;
+        await host.Scheduler.RunBlocking(() => next = Create(address));
+        replaced?.Connections.Dispose();
+        sessions[server] = (next, current);
+        return next;
     }
 
     private Session Create(Uri address)
