@@ -137,14 +137,13 @@ internal sealed class SchemaTopic : IAsyncDisposable
         if (pending.Request.Method == "GET" && pending.Request.Body.Length == 0)
             result = registry.TryHandleQuickly(pending);
         else if (pending.Request.Body.Length <= WorkBudget.QuickMax)
-            await scheduler.RunBlockingOn(Threads, () => result = registry.TryHandleQuickly(pending));
+            result = await scheduler.ComputeOn(Threads, () => registry.TryHandleQuickly(pending));
         if (result is not null)
             return result;
         await WithinAsync("earlier requests with large schemas have not ended", AcquireAsync, cancellation);
         try
         {
-            await scheduler.RunBlockingOn(Threads, () => result = registry.Handle(pending));
-            return result!;
+            return await scheduler.ComputeOn(Threads, () => registry.Handle(pending));
         }
         finally
         {

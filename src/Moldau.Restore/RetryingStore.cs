@@ -47,7 +47,9 @@ internal sealed class RetryingStore(IObjectStore store, IScheduler scheduler, Ac
     /// <inheritdoc/>
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        foreach (ObjectInfo each in await AskAsync(() => ListAllAsync(prefix, cancellation), cancellation))
+        foreach (
+            ObjectInfo each in await AskAsync(() => store.ListAsync(prefix, cancellation).ToListAsync(cancellation).AsTask(), cancellation)
+        )
             yield return each;
     }
 
@@ -61,14 +63,6 @@ internal sealed class RetryingStore(IObjectStore store, IScheduler scheduler, Ac
 
     /// <inheritdoc/>
     public void Dispose() { }
-
-    private async Task<List<ObjectInfo>> ListAllAsync(string prefix, CancellationToken cancellation)
-    {
-        List<ObjectInfo> all = [];
-        await foreach (ObjectInfo each in store.ListAsync(prefix, cancellation))
-            all.Add(each);
-        return all;
-    }
 
     private async Task<T> AskAsync<T>(Func<Task<T>> request, CancellationToken cancellation)
     {

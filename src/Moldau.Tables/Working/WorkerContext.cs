@@ -73,12 +73,7 @@ internal sealed class WorkerContext : IDisposable
     public Task ComputeAsync(Action work) => Scheduler.RunBlockingOn("tables", work);
 
     /// <inheritdoc cref="ComputeAsync(Action)"/>
-    public async Task<T> ComputeAsync<T>(Func<T> work)
-    {
-        T result = default!;
-        await Scheduler.RunBlockingOn("tables", () => result = work());
-        return result;
-    }
+    public Task<T> ComputeAsync<T>(Func<T> work) => Scheduler.ComputeOn("tables", work);
 
     /// <summary>Returns a random number above zero.</summary>
     public long NextId()

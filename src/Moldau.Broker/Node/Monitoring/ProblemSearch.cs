@@ -44,8 +44,7 @@ internal sealed class ProblemSearch(NodeContext node, Func<GroupLagCalculator?> 
     {
         if (lags() is { } groups)
             await groups.RefreshAsync().EndsWithinAsync(LagWait, node.Scheduler);
-        KnownProblem[] found = [];
-        await node.Scheduler.RunBlockingOn(NodeReportResponder.ReportThreads, () => found = Find());
+        KnownProblem[] found = await node.Scheduler.ComputeOn(NodeReportResponder.ReportThreads, Find);
         return [.. found.GroupBy(static each => each.Rule).SelectMany(static same => same.Take(ReportedPerRule))];
     }
 
