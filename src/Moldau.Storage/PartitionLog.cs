@@ -156,9 +156,6 @@ public sealed class PartitionLog
     /// <summary>Gets the number of segments.</summary>
     public int SegmentCount => log.Segments.Length;
 
-    /// <summary>Gets whether transactional producers are known to write to the log. Takes no lock.</summary>
-    public bool HasHadTransactions => log.Producers.HasHadTransactions;
-
     /// <summary>Gets when the last batch was appended; 0 if none was since the log was opened.</summary>
     public long AppendedMs => log.AppendedMs;
 

@@ -24,9 +24,6 @@ internal sealed class ConnectionUsage(ClientAccount account)
 
     public ClientAccount Account => account;
 
-    /// <summary>Gets whether the client has written records or offsets in a transaction on this connection.</summary>
-    public bool IsTransactional => transactionalId is not null;
-
     /// <summary>Gets or sets the partitions in which the client has to reset its position; null if there are none.</summary>
     public PositionResets? Resets { get; set; }
 
@@ -47,9 +44,6 @@ internal sealed class ConnectionUsage(ClientAccount account)
         lock (account.Gate)
             apis = [.. apis, (api, 1)];
     }
-
-    /// <summary>Returns whether the connection has had a request of an API.</summary>
-    public bool HasRequested(ApiKey api) => Array.Exists(apis, each => each.Api == api);
 
     /// <summary>Counts a batch that was stored.</summary>
     public void Produced(string topic, long records, int bytes, CompressionType codec)

@@ -24,9 +24,6 @@ internal sealed class PartitionReader(HostedPartition partition)
     /// </summary>
     public bool NeedsConfirmedEnd => partition.Name.Topic == RegistryTopic.Name;
 
-    /// <inheritdoc cref="PartitionLog.HasHadTransactions"/>
-    public bool HasHadTransactions => log.HasHadTransactions;
-
     /// <summary>
     /// Reads batches that are on this node. Errors: OFFSET_MOVED_TO_TIERED_STORAGE (<see cref="ReadTierAsync"/> has them),
     /// OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER.

@@ -30,9 +30,6 @@ internal sealed class ProducerStateTable
     /// <summary>Gets the start of the first transaction that holds back the last stable offset; -1 if there is none.</summary>
     public long FirstUnstableOffset => transactions?.FirstUnstableOffset ?? -1;
 
-    /// <summary>Gets whether a transaction has begun since the table was loaded, or a loaded producer has had one.</summary>
-    public bool HasHadTransactions => transactions is not null;
-
     /// <summary>Gets the number of transactions without a marker.</summary>
     public int OngoingTransactions => transactions?.Ongoing ?? 0;
 
@@ -110,8 +107,6 @@ internal sealed class ProducerStateTable
     {
         (producers ??= [])[producer.Id.Value] = producer;
         producer.MayHaveEarlier = true;
-        if (producer.CoordinatorEpoch >= 0)
-            transactions ??= new();
         if (producer.TransactionStart >= 0)
             (transactions ??= new()).Begin(producer.TransactionStart, producer.Id);
     }

@@ -16,61 +16,81 @@ public sealed class StoppedCoordinatorTests
     private static readonly TimeSpan Patience = ConfluentClient.Patience;
 
     [Theory]
-    [InlineData("confluent-kafka-dotnet", false)]
-    [InlineData("streamiz-dotnet", true)]
-    public async Task A_producer_sends_offsets_after_a_pause_and_an_admin_lists_groups(string software, bool isKilled)
+    [InlineData("confluent-kafka-dotnet", false, false)]
+    [InlineData("streamiz-dotnet", true, true)]
+    public async Task A_producer_sends_offsets_after_a_pause_and_an_admin_lists_groups(string software, bool isKilled, bool createsTopics)
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         var moldau = new MoldauProgram(MoldauProgram.BuiltExecutable());
-        await using var cluster = new MovingCluster(moldau, ("transaction.state.log.num.partitions", "1"));
+        await using var cluster = new MovingCluster(moldau);
         await cluster.StartAsync(moldau, token);
         using IAdminClient admin = cluster.Client.Admin();
-        await admin.CreateTopicsAsync([
-            new TopicSpecification
-            {
-                Name = Topic,
-                NumPartitions = 1,
-                ReplicationFactor = 3,
-            },
-        ]);
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = 1 }]);
         using IConsumer<byte[], byte[]> consumer = cluster.Client.Consumer(Group).Build();
-        using IProducer<byte[]?, byte[]?> producer = cluster.Client.Producer(config =>
-        {
-            (config.TransactionalId, config.TopicMetadataRefreshIntervalMs, config.MetadataMaxAgeMs) = ("tx", 500, 900_000);
-            config.Set("client.software.name", software);
-        });
-        producer.InitTransactions(Patience);
-        await TransactAsync(1);
+        using IProducer<byte[]?, byte[]?> producer = Transactional(cluster, "tx", software, createsTopics);
+        using IProducer<byte[]?, byte[]?> patient = Transactional(cluster, "patient", software, createsTopics);
+        await TransactAsync(producer, consumer, 1);
+        await TransactAsync(patient, consumer, 2);
         int coordinator = (await admin.DescribeConsumerGroupsAsync([Group])).ConsumerGroupDescriptions[0].Coordinator.Id;
 
         await (isKilled ? cluster.KillAsync(coordinator - 1) : cluster.StopAsync(coordinator - 1));
         await UntilFencedAsync(admin, token);
 
-        await TransactAsync(2);
-        await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([Topic]));
-        Assert.Equal(Group, Assert.Single((await admin.ListConsumerGroupsAsync()).Valid).GroupId);
-        Assert.Equal(MovingCluster.Size - 1, (await admin.DescribeClusterAsync()).Nodes.Count);
+        await MeasureAsync("transaction after a pause", () => TransactAsync(producer, consumer, 3));
+        using IAdminClient monitor = cluster.Client.Admin();
+        Assert.Equal(MovingCluster.Size - 1, monitor.GetMetadata(Topic, Patience).Brokers.Count);
+        Assert.Equal(Group, Assert.Single((await monitor.ListConsumerGroupsAsync()).Valid).GroupId);
+        Assert.Equal(Group, Assert.Single(monitor.ListGroups(Patience)).Group);
 
-        // The call that hangs ignores its timeout.
-        Task TransactAsync(long offset) =>
-            Task.Run(
-                    () =>
-                    {
-                        producer.BeginTransaction();
-                        producer.Produce(Topic, new Message<byte[]?, byte[]?> { Value = [1] });
-                        producer.SendOffsetsToTransaction(
-                            [new TopicPartitionOffset(Topic, 0, offset)],
-                            consumer.ConsumerGroupMetadata,
-                            Patience
-                        );
-                        producer.CommitTransaction(Patience);
-                    },
-                    token
-                )
-                .WaitAsync(Patience, token);
+        // The broker's return does not correct the cache.
+        await (isKilled ? cluster.RestartAsync(coordinator - 1, token) : cluster.ReplaceAsync(coordinator - 1, moldau, token));
+        await MeasureAsync("transaction after the return", () => TransactAsync(patient, consumer, 4));
     }
 
-    // Prints the duration of each call. With MOLDAU_EXE of a release that does not list the broker, that gives a comparison.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_producer_sends_offsets_throughout_a_rolling_restart(bool isKilled)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var moldau = new MoldauProgram(MoldauProgram.BuiltExecutable());
+        await using var cluster = new MovingCluster(moldau);
+        await cluster.StartAsync(moldau, token);
+        using IAdminClient admin = cluster.Client.Admin();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = 1 }]);
+        using IConsumer<byte[], byte[]> consumer = cluster.Client.Consumer(Group).Build();
+        using IProducer<byte[]?, byte[]?> busy = Transactional(cluster, "busy", "streamiz-dotnet", createsTopics: false);
+        using IProducer<byte[]?, byte[]?> pausing = Transactional(cluster, "pausing", "confluent-kafka-dotnet", createsTopics: false);
+        long offset = 0;
+        await TransactAsync(pausing, consumer, ++offset);
+
+        for (int node = 0; node < MovingCluster.Size; node++)
+        {
+            await TransactAsync(busy, consumer, ++offset);
+            await MeasureAsync($"node {node + 1} leaves", () => TransactDuringAsync(LeaveAsync(node)));
+            await MeasureAsync("transaction after a pause", () => TransactAsync(pausing, consumer, ++offset));
+            await TransactDuringAsync(isKilled ? cluster.RestartAsync(node, token) : cluster.ReplaceAsync(node, moldau, token));
+        }
+
+        Assert.Equal(offset, Assert.Single(consumer.Committed([new TopicPartition(Topic, 0)], Patience)).Offset.Value);
+        Assert.Equal(offset, cluster.Client.ReadAll(Topic).Count);
+
+        async Task LeaveAsync(int node)
+        {
+            await (isKilled ? cluster.KillAsync(node) : cluster.StopAsync(node));
+            using IAdminClient watcher = cluster.Client.Admin();
+            await UntilFencedAsync(watcher, token);
+        }
+
+        async Task TransactDuringAsync(Task change)
+        {
+            for (var pace = new PollPace(TimeSpan.FromMilliseconds(100)); !change.IsCompleted; await pace.PauseAsync(token))
+                await TransactAsync(busy, consumer, ++offset);
+            await change;
+        }
+    }
+
+    // Prints the duration of each call. With MOLDAU_EXE of another release, that gives a comparison.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -124,7 +144,31 @@ public sealed class StoppedCoordinatorTests
             );
     }
 
-    // Other clients no longer see the broker then. A producer refreshes its metadata in between.
+    private static IProducer<byte[]?, byte[]?> Transactional(MovingCluster cluster, string id, string software, bool createsTopics)
+    {
+        IProducer<byte[]?, byte[]?> producer = cluster.Client.Producer(config =>
+        {
+            (config.TransactionalId, config.AllowAutoCreateTopics) = (id, createsTopics);
+            (config.TopicMetadataRefreshIntervalMs, config.MetadataMaxAgeMs) = (500, 900_000);
+            config.Set("client.software.name", software);
+        });
+        producer.InitTransactions(Patience);
+        return producer;
+    }
+
+    // The call that hangs ignores its timeout. Without the flush, the connection to a new leader could end the hang by chance.
+    private static Task TransactAsync(IProducer<byte[]?, byte[]?> producer, IConsumer<byte[], byte[]> consumer, long offset) =>
+        Task.Run(() =>
+            {
+                producer.BeginTransaction();
+                producer.Produce(Topic, new Message<byte[]?, byte[]?> { Value = [1] });
+                producer.Flush(Patience);
+                producer.SendOffsetsToTransaction([new TopicPartitionOffset(Topic, 0, offset)], consumer.ConsumerGroupMetadata, Patience);
+                producer.CommitTransaction(Patience);
+            })
+            .WaitAsync(Patience, TestContext.Current.CancellationToken);
+
+    // A producer refreshes its metadata in between.
     private static async Task UntilFencedAsync(IAdminClient admin, CancellationToken token)
     {
         var pace = new PollPace(TimeSpan.FromSeconds(1));

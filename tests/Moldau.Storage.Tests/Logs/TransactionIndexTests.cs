@@ -21,24 +21,6 @@ public sealed class TransactionIndexTests
         Second = new((ProducerId)2, 1, 3, 4);
     private readonly SimulatedDisk disk = new(1);
 
-    [Fact]
-    public async Task A_log_knows_that_it_has_had_a_transaction_also_after_a_restart()
-    {
-        await using (TestStore first = await TestStore.Open(disk, "/data"))
-        {
-            PartitionLog log = first.Create("t");
-            log.AppendAsLeader(TestBatch.Idempotent(1, 0, 0, 1), Client);
-            Assert.False(log.HasHadTransactions);
-            log.AppendAsLeader(TestBatch.Idempotent(2, 0, 0, 1, transactional: true), Client);
-            log.AppendAsLeader(TestBatch.Marker(2, 0, commit: true), Coordinator);
-            Assert.True(log.HasHadTransactions);
-            await first.Close();
-        }
-
-        await using TestStore store = await TestStore.Open(disk, "/data");
-        Assert.True(store["t", 0].HasHadTransactions);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

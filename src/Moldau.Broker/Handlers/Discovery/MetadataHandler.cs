@@ -118,28 +118,21 @@ internal sealed class MetadataHandler(
         response.ClusterId = clusterId;
         foreach (BrokerRegistration broker in image.Cluster.Brokers.Values)
         {
-            if (!broker.Fenced)
-                AddBroker(context, broker);
+            bool isListed = !broker.Fenced || failed?.IsListed(broker.Id, context.Connection) == true;
+            if (!isListed || MetadataCache.EndpointOf(broker, context.Connection.Listener.Name) is not { } endpoint)
+                continue;
+            MetadataResponse.MetadataResponseBroker node = response.Brokers.Add();
+            node.NodeId = broker.Id;
+            node.Host = endpoint.Host;
+            node.Port = endpoint.Port;
+            node.Rack = broker.Rack;
+            // Clients send admin requests to this broker. Every broker passes them to the controller, so the first live one will do.
+            if (response.ControllerId < 0 && !broker.Fenced)
+                response.ControllerId = broker.Id;
         }
 
-        // Clients send admin requests to this broker. Every broker passes them to the controller, so the first one that is alive will do.
-        if (response.Brokers.Count > 0)
-            response.ControllerId = response.Brokers[0].NodeId;
-        foreach (BrokerRegistration broker in failed?.ListedFor(context.Request, context.Connection, image) ?? [])
-            AddBroker(context, broker);
         if (context.Request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster(context.Access);
-    }
-
-    private static void AddBroker(Context context, BrokerRegistration broker)
-    {
-        if (MetadataCache.EndpointOf(broker, context.Connection.Listener.Name) is not { } endpoint)
-            return;
-        MetadataResponse.MetadataResponseBroker node = context.Response.Brokers.Add();
-        node.NodeId = broker.Id;
-        node.Host = endpoint.Host;
-        node.Port = endpoint.Port;
-        node.Rack = broker.Rack;
     }
 
     private void AddRequested(

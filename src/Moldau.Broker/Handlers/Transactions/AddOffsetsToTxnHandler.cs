@@ -14,8 +14,12 @@ namespace Moldau.Broker.Handlers;
 /// What is added is the group's partition of <c>__consumer_offsets</c>. v2 PRODUCER_FENCED. Errors: those of AddPartitionsToTxn for a single
 /// transaction, and GROUP_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class AddOffsetsToTxnHandler(TransactionCoordinator transactions, GroupCoordinator groups, CoordinatorTopicCreation topics)
-    : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(ApiKey.AddOffsetsToTxn, 0, 4)
+internal sealed class AddOffsetsToTxnHandler(
+    TransactionCoordinator transactions,
+    GroupCoordinator groups,
+    CoordinatorTopicCreation topics,
+    StalledOffsets stalled
+) : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(ApiKey.AddOffsetsToTxn, 0, 4)
 {
     private const short FencedSince = 2;
 
@@ -36,6 +40,8 @@ internal sealed class AddOffsetsToTxnHandler(TransactionCoordinator transactions
             var owner = new TransactionOwner(request.TransactionalId, new ProducerId(request.ProducerId), request.ProducerEpoch);
             var offsets = new TopicPartition(TopicNames.ConsumerOffsets, groups.Shards.PartitionOf(request.GroupId));
             error = await transactions.AddAsync(owner, [offsets], clientVersion: 0);
+            if (error == ErrorCode.None)
+                stalled.Watch(context.Connection, offsets);
         }
 
         context.Response.ErrorCode = (short)TransactionErrors.For(error, context.Version >= FencedSince);

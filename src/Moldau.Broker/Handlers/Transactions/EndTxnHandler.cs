@@ -20,6 +20,7 @@ internal sealed class EndTxnHandler(TransactionCoordinator transactions) : ApiHa
 
     protected internal override async ValueTask HandleAsync(Context context)
     {
+        context.Connection.OffsetsWatch?.Dispose();
         EndTxnRequest request = context.Request;
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, request.TransactionalId);
         if (refusal == ErrorCode.None && request.TransactionalId.Length == 0)

@@ -19,12 +19,13 @@ namespace Moldau.Broker.Node.Parts;
 internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, TopicsPart topics) : NodePart, IMetadataObserver
 {
     private readonly CommitOverlaps overlaps = new(node.Events, node.Scheduler.Time);
+    private readonly StalledOffsets stalled = new(node.Metadata, node.Scheduler.Time, node.Logger);
     private ProducerIdAllocator? producerIds;
 
     /// <summary>Gets the coordinators. Set by the start.</summary>
     public NodeCoordinators Coordinators { get; private set; } = null!;
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => [.. Coordinators.MetadataObservers, this];
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [.. Coordinators.MetadataObservers, stalled, this];
 
     public override IEnumerable<ApiHandler> Handlers
     {
@@ -67,7 +68,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                     node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)
                 ),
                 new AddPartitionsToTxnHandler(transactions, node.Metadata, node.Scheduler),
-                new AddOffsetsToTxnHandler(transactions, groups, creation),
+                new AddOffsetsToTxnHandler(transactions, groups, creation, stalled),
                 new TxnOffsetCommitHandler(groups, known, new OffsetVerification(groups, finder, Coordinators.Verifier, AreVerified)),
                 new EndTxnHandler(transactions),
                 new WriteTxnMarkersHandler(Coordinators.Markers),

@@ -18,7 +18,7 @@ internal sealed class TopicsPart(
     BackupPart? backup
 ) : NodePart
 {
-    private readonly RecentlyFenced failed = new(storage.Partitions, node.Scheduler.Time);
+    private readonly RecentlyFenced failed = new(node.Scheduler.Time);
     private readonly ConfigChangeOffsets configChanges = new();
 
     /// <summary>Gets the automatic creation of topics. Set by the start.</summary>

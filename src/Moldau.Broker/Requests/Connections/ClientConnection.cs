@@ -26,6 +26,9 @@ internal sealed class ClientConnection : IResponseOwner
 
     private static readonly byte[] NoTls = "This listener does not use TLS.\n"u8.ToArray();
 
+    // Wrappers of librdkafka tell their own name in ApiVersions.
+    private static readonly string[] LibrdkafkaNames = ["rdkafka", "confluent-kafka-", "streamiz", "karafka", "waterdrop", "ClickHouse"];
+
     private readonly IConnection connection;
     private readonly ServerParts parts;
     private readonly FrameReader frames;
@@ -128,6 +131,14 @@ internal sealed class ClientConnection : IResponseOwner
     } = UnknownSoftware;
 
     public bool HasSoftwareName => SoftwareName != UnknownSoftware;
+
+    /// <summary>Gets whether the client is built on librdkafka.</summary>
+    public bool IsLibrdkafka =>
+        SoftwareVersion.Contains("rdkafka", StringComparison.OrdinalIgnoreCase)
+        || Array.Exists(LibrdkafkaNames, name => SoftwareName.Contains(name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Gets or sets the timer that runs from a producer's AddOffsetsToTxn until its EndTxn.</summary>
+    public ITimer? OffsetsWatch { get; set; }
 
     /// <summary>Gets or sets whether a ConsumerGroupHeartbeat has been accepted on this connection.</summary>
     public bool HasConsumerHeartbeat { get; set; }
