@@ -117,9 +117,11 @@ is_in_part() {
 
 # Without the history of the repository the variables stay unset, and the tests that need them are skipped.
 build_releases() {
-  local previous=2dbd0536 without_restore_points=8fcaf312 folder
+  local previous=900abe9f older=2dbd0536 without_restore_points=8fcaf312 folder
   [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
   [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
+  ! folder=$(tests/earlier-release.sh $older src/Moldau) || export MOLDAU_OLDER=$folder/moldau
+  ! folder=$(tests/earlier-release.sh $older examples/Sales) || export MOLDAU_OLDER_SALES=$folder/Sales
   ! folder=$(tests/earlier-release.sh $without_restore_points src/Moldau) || export MOLDAU_WITHOUT_POINTS=$folder/moldau
 }
 

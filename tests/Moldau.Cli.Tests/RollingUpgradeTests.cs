@@ -18,12 +18,12 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The first release of each format. The second node is killed instead of stopped.</summary>
+    /// <summary>The releases before the previous one. The second node is killed instead of stopped.</summary>
     [Theory]
     [InlineData("7739db3")]
     [InlineData("8fcaf312")]
     [InlineData("61ca94c8")]
-    [InlineData("900abe9f")]
+    [InlineData("2dbd0536")]
     [Trait("category", "long")]
     public async Task A_cluster_of_the_released_program_is_upgraded_under_load(string release) =>
         await UpgradeAsync(new MoldauProgram(await BuildAsync(release)));

@@ -57,11 +57,13 @@ public sealed class StoreRemedyTests : IAsyncDisposable
     [Fact]
     public Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command() => TakeBackAsync(MoldauCli.Executable);
 
-    [Fact, Trait("category", "long")]
-    public Task A_store_that_an_earlier_release_has_taken_over_is_taken_back()
+    [Theory, Trait("category", "long")]
+    [InlineData("MOLDAU_EARLIER")]
+    [InlineData("MOLDAU_OLDER")]
+    public Task A_store_that_an_earlier_release_has_taken_over_is_taken_back(string variable)
     {
-        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
-        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        string? earlier = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(earlier is null, $"an earlier release is not on this machine: set {variable}");
         return TakeBackAsync(earlier);
     }
 

@@ -8,7 +8,7 @@ namespace Moldau.Compat.Adoption;
 
 /// <summary>
 /// Tests that directories in which another program has compacted and trimmed logs open whole, and without an alarm. <c>MOLDAU_EARLIER</c>
-/// names the executable of an earlier release.
+/// and <c>MOLDAU_OLDER</c> name the executables of earlier releases.
 /// </summary>
 [Trait("category", "long")]
 public sealed class QuietReturnTests
@@ -17,11 +17,13 @@ public sealed class QuietReturnTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Nodes_of_an_earlier_release_are_killed_under_load_upgraded_and_rolled_back()
+    [Theory]
+    [InlineData("MOLDAU_EARLIER")]
+    [InlineData("MOLDAU_OLDER")]
+    public async Task Nodes_of_an_earlier_release_are_killed_under_load_upgraded_and_rolled_back(string variable)
     {
-        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
-        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        string? path = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(path is null, $"an earlier release is not on this machine: set {variable}");
         var earlier = new MoldauProgram(path);
         await using var cluster = new MovingCluster(
             _moldau,

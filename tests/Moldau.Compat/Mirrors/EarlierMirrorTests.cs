@@ -10,7 +10,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Compat.Mirrors;
 
-/// <summary>Tests that the mirrors of the release in <c>MOLDAU_EARLIER</c> continue.</summary>
+/// <summary>Tests that the mirrors of the releases in <c>MOLDAU_EARLIER</c> and <c>MOLDAU_OLDER</c> continue.</summary>
 [Trait("category", "long")]
 public sealed class EarlierMirrorTests : IAsyncDisposable
 {
@@ -26,11 +26,13 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
         await _source.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Mirrors_continue_after_a_kill_with_their_stops_pauses_endings_offsets_and_open_transactions()
+    [Theory]
+    [InlineData("MOLDAU_EARLIER")]
+    [InlineData("MOLDAU_OLDER")]
+    public async Task Mirrors_continue_after_a_kill_with_their_stops_pauses_endings_offsets_and_open_transactions(string variable)
     {
-        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
-        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        string? path = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(path is null, $"an earlier release is not on this machine: set {variable}");
         var earlier = new MoldauProgram(path);
         await _source.LaunchAsync(
             new Dictionary<string, string> { ["offsets.topic.num.partitions"] = "1", ["transaction.state.log.num.partitions"] = "1" }
@@ -43,9 +45,8 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
         await WriteAsync(source, 3, "orders", "stopped", "ended", "paused");
         await CommitAsync(source, 1);
         await using Transaction open = await producer.BeginTransactionAsync(cancellation: Token);
-        await open.ProduceAsync(new ProducerRecord("orders", "open"u8.ToArray()), Token);
 
-        await _here.RunAsync(earlier, kill: true, () => LeaveStateAsync(earlier, source), Token);
+        await _here.RunAsync(earlier, kill: true, () => LeaveStateAsync(earlier, source, open), Token);
         await open.CommitAsync(Token);
         await CommitAsync(source, 2);
         await WriteAsync(source, 1, "orders", "paused");
@@ -80,15 +81,18 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
             await pace.PauseAsync(deadline.Token);
     }
 
-    private async Task LeaveStateAsync(MoldauProgram earlier, KafkaClient source)
+    private async Task LeaveStateAsync(MoldauProgram earlier, KafkaClient source, Transaction open)
     {
         string from = _source.Node.Setup.Bootstrap;
         await DoAsync(earlier, $"mirror create prod --from {from} --topics orders,stopped,ended");
         await DoAsync(earlier, $"mirror create archive --from {from} --topics paused --config retention.ms=86400000");
-        await UntilAsync(earlier, "prod", "orders", EndsAt(4));
+        await UntilAsync(earlier, "prod", "orders", EndsAt(3));
         await UntilAsync(earlier, "archive", "paused", EndsAt(3));
         await UntilCommittedAsync(1);
         await DoAsync(earlier, "mirror promote prod --topics ended --yes");
+        // Only now, because an open transaction holds back the offsets of its mirror.
+        await open.ProduceAsync(new ProducerRecord("orders", "open"u8.ToArray()), Token);
+        await UntilAsync(earlier, "prod", "orders", EndsAt(4));
         await DoAsync(earlier, "mirror pause archive");
         await DoAsync(earlier, "mirror pause prod");
         await WriteAsync(source, 3, "stopped");

@@ -27,12 +27,14 @@ public sealed class ShopKillRoundsTests
     [Fact]
     public Task Results_are_exact_while_instances_and_nodes_of_Apache_Kafka_are_killed() => RunAsync(Client.RequirePeer());
 
-    /// <summary><c>MOLDAU_EARLIER_SALES</c> names the program of examples/Sales in a build of an earlier release.</summary>
-    [Fact]
-    public async Task An_application_of_an_earlier_release_is_killed_and_continued_with_exact_results()
+    /// <summary>The variable names the program of examples/Sales in a build of an earlier release.</summary>
+    [Theory]
+    [InlineData("MOLDAU_EARLIER_SALES")]
+    [InlineData("MOLDAU_OLDER_SALES")]
+    public async Task An_application_of_an_earlier_release_is_killed_and_continued_with_exact_results(string variable)
     {
-        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER_SALES");
-        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER_SALES");
+        string? earlier = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(earlier is null, $"an earlier release is not on this machine: set {variable}");
         CancellationToken token = TestContext.Current.CancellationToken;
         await using MovingCluster cluster = NewCluster();
         await cluster.StartAsync(_moldau, token);
