@@ -23,7 +23,7 @@ internal static class Limits
     /// </summary>
     public const int EarlyFlushLogsMax = 4096;
 
-    /// <summary>The most that cloud volumes count as one operation. A log with so many bytes waiting is flushed in place.</summary>
+    /// <summary>The most that cloud volumes count as one operation.</summary>
     public const int OperationBytes = 256 * 1024;
 
     /// <summary>The appended bytes of a directory that are not durable before producers wait: half a second of a small cloud volume.</summary>

@@ -84,6 +84,9 @@ internal sealed class Journal
         !log.Ticket.Owner.IsCatchingUp
         && JournalCopy.BytesBetween(log.Segments, log.Flush.Durable, log.End) < log.Directory.Io.Threshold.Bytes;
 
+    /// <summary>Returns the bytes that the logs with entries still have to write in place.</summary>
+    public long DirtyBytes() => Logs().Sum(static log => LogWriteBack.DirtyBytes(log));
+
     /// <summary>Returns an incarnation for a log that no entry has had.</summary>
     public LogIncarnation NextIncarnation(LogState log) => new(ring.Id, Interlocked.Increment(ref incarnations), log.TopicId);
 
@@ -205,6 +208,12 @@ internal sealed class Journal
             ticket.Outcome = outcome;
     }
 
+    private LogState[] Logs()
+    {
+        lock (logsGate)
+            return [.. logs.Values];
+    }
+
     private bool Contains(TopicPartition partition)
     {
         lock (logsGate)
@@ -234,11 +243,8 @@ internal sealed class Journal
     {
         if (Release.IsRunning || ring.BeginRelease(includesCurrent) is not { Length: > 0 } files)
             return;
-        LogState[] all;
-        lock (logsGate)
-            all = [.. logs.Values];
         releases++;
-        Release.Start(files, all);
+        Release.Start(files, Logs());
     }
 
     private int Write(List<FlushTicket> round)

@@ -1,68 +1,82 @@
 namespace Moldau.Storage.Scheduling;
 
 /// <summary>
-/// Decides from how many waiting bytes a log is flushed in place. The journal writes each byte twice, so while it is behind, a smaller
-/// threshold gets a trial. That lasts for as long as more bytes become durable than the journal carried. Pure; one thread observes.
+/// Decides from how many waiting bytes a log is flushed in place. The journal writes each byte twice, so while producers wait for it, a
+/// smaller threshold gets a trial. That lasts for as long as it carries more than the journal did. Pure; one thread observes.
 /// </summary>
 internal sealed class InPlaceThreshold
 {
+    /// <summary>The threshold outside a trial. Batches with a limit of <see cref="Limits.OperationBytes"/> stay somewhat below it.</summary>
+    public const int UsualBytes = 208 * 1024;
+
     // Below a full batch of Kafka's producers, and above what each of thousands of logs gathers between two frames.
     private const int TrialBytes = 12 * 1024;
+
+    // Frames gather so much only if their own bytes keep the volume busy.
+    private const int LargeFrameBytes = 384 * 1024;
 
     // A smaller gain may be noise.
     private const double Gain = 1.05;
 
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(3),
-        FirstPause = TimeSpan.FromSeconds(8),
+    // What the journal has carried becomes outdated, so even a good trial ends.
+    private static readonly TimeSpan JournalWindow = TimeSpan.FromSeconds(0.9),
+        TrialWindow = TimeSpan.FromSeconds(1.9),
+        LongestTrial = TimeSpan.FromMinutes(1),
+        FirstPause = TimeSpan.FromSeconds(15),
         LongestPause = TimeSpan.FromMinutes(5);
 
-    private volatile Phase phase;
-    private (TimeSpan At, long Bytes) began;
-    private TimeSpan pause = FirstPause,
+    private volatile bool isOnTrial;
+    private (TimeSpan At, long Durable, long Dirty)? window;
+    private TimeSpan trialBegan,
+        pause = FirstPause,
         pausedUntil;
-    private double carried;
-    private int samples,
-        behindSamples;
-
-    private enum Phase
-    {
-        Usual,
-        MeasuringJournal,
-        Draining,
-        OnTrial,
-        Kept,
-    }
+    private long excessFrameBytes;
+    private double journalRate;
 
     /// <summary>Gets the threshold.</summary>
-    public int Bytes => phase >= Phase.Draining ? TrialBytes : Limits.OperationBytes;
+    public int Bytes => isOnTrial ? TrialBytes : UsualBytes;
+
+    /// <summary>Gets whether that is the smaller one.</summary>
+    public bool IsOnTrial => isOnTrial;
+
+    /// <summary>Records a frame of the journal. Thread-safe.</summary>
+    public void Framed(int bytes) => Interlocked.Add(ref excessFrameBytes, bytes - LargeFrameBytes);
 
     /// <summary>Takes a sample. Called a few times a second while logs are written.</summary>
     /// <param name="now">The time of a clock that only runs forward.</param>
     /// <param name="durableBytes">All appended bytes that have become durable.</param>
-    /// <param name="isReleasing">Whether the ring is being released.</param>
-    /// <param name="isBehind">Whether that release is behind.</param>
-    public void Observe(TimeSpan now, long durableBytes, bool isReleasing, bool isBehind)
+    /// <param name="dirtyBytes">Returns the bytes that the logs of the ring still have to write in place.</param>
+    /// <param name="isBehind">Whether the release is behind.</param>
+    public void Observe(TimeSpan now, long durableBytes, Func<long> dirtyBytes, bool isBehind)
     {
-        (samples, behindSamples) = (samples + 1, behindSamples + (isBehind ? 1 : 0));
-        bool isOver = now - began.At >= Window;
-        double rate = isOver ? (durableBytes - began.Bytes) / (now - began.At).TotalSeconds : 0;
-        Phase? next = phase switch
+        bool producersWait = Interlocked.Exchange(ref excessFrameBytes, 0) > 0 || isBehind;
+        if (!isOnTrial && (!producersWait || now < pausedUntil))
+            window = null;
+        else if (window is not var (began, durable, dirty))
+            window = (now, durableBytes, dirtyBytes());
+        else if (now - began >= (isOnTrial ? TrialWindow : JournalWindow))
         {
-            Phase.Usual => isBehind && now >= pausedUntil ? Phase.MeasuringJournal : null,
-            Phase.MeasuringJournal when isOver => 3 * behindSamples >= samples ? Phase.Draining : Phase.Usual,
-            // The release takes a part of the volume that the trial would not get the credit for.
-            Phase.Draining when isOver || !isReleasing => Phase.OnTrial,
-            Phase.OnTrial or Phase.Kept when isOver => rate > Gain * carried ? Phase.Kept : Phase.Usual,
-            _ => null,
-        };
-        if (next is null)
+            long dirtyNow = dirtyBytes();
+            Judge(now, (now - began).TotalSeconds, durableBytes - durable, dirtyNow - dirty);
+            window = isOnTrial ? (now, durableBytes, dirtyNow) : null;
+        }
+    }
+
+    private void Judge(TimeSpan now, double seconds, long durable, long dirtied)
+    {
+        // A byte that awaits its second write counts half. A trial is not judged while it makes up for many such writes.
+        double rate = (durable - dirtied / 2) / seconds;
+        if (!isOnTrial)
+            (isOnTrial, trialBegan, journalRate) = (true, now, rate);
+        else if (-dirtied > durable / 2)
             return;
-        if (next == Phase.Draining)
-            carried = rate;
-        else if (next == Phase.Kept)
-            pause = FirstPause;
-        else if (phase == Phase.OnTrial)
-            (pausedUntil, pause) = (now + pause, 2 * pause < LongestPause ? 2 * pause : LongestPause);
-        (phase, began, samples, behindSamples) = (next.Value, (now, durableBytes), 0, 0);
+        else if (rate > Gain * journalRate)
+            (isOnTrial, pause) = (now - trialBegan < LongestTrial, TimeSpan.Zero);
+        else
+        {
+            // After a gain there is no pause: the load has probably ended.
+            (isOnTrial, pausedUntil) = (false, now + pause);
+            pause = TimeSpan.FromTicks(Math.Clamp(4 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
+        }
     }
 }

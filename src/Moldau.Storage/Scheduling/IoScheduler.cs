@@ -117,9 +117,8 @@ public sealed class IoScheduler
     internal void Sample()
     {
         TimeSpan now = Now;
-        Journaling.JournalRelease release = directory.Journal.Release;
-        bool isBehind = release.IsBehind;
-        Threshold.Observe(now, Backlog.DurableBytes, release.IsRunning, isBehind);
+        bool isBehind = directory.Journal.Release.IsBehind;
+        Threshold.Observe(now, Backlog.DurableBytes, directory.Journal.DirtyBytes, isBehind);
         if (meter.Sample(now, isBehind || Backlog.IsFull) == true || isBehind)
             Volatile.Write(ref pressedUntil, (now + YieldTime).Ticks);
     }

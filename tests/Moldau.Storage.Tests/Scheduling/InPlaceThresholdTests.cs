@@ -4,47 +4,91 @@ namespace Moldau.Storage.Tests.Scheduling;
 
 public sealed class InPlaceThresholdTests
 {
+    private const double Step = 0.5;
+
     private readonly InPlaceThreshold threshold = new();
     private TimeSpan now;
-    private double durable;
+    private double durable,
+        dirty;
 
     [Fact]
     public void A_journal_that_carries_the_load_gets_no_trial() => Assert.Equal(0, ShareInPlace(600, load: 50, journal: 58, inPlace: 87));
 
     [Fact]
-    public void The_smaller_threshold_is_kept_while_it_carries_more() => Assert.InRange(ShareInPlace(600, 200, 58, 87), 0.99, 1);
+    public void The_smaller_threshold_is_kept_while_it_carries_more() => Assert.InRange(ShareInPlace(600, 200, 58, 87), 0.95, 1);
+
+    [Fact]
+    public void A_trial_begins_long_before_the_ring_is_full()
+    {
+        ShareInPlace(2, 200, 58, 87);
+
+        Assert.True(threshold.IsOnTrial);
+    }
+
+    [Fact]
+    public void A_trial_is_not_judged_while_it_writes_what_the_journal_has_left()
+    {
+        dirty = 800e6;
+
+        Assert.InRange(ShareInPlace(30, 200, 58, 87), 0.9, 1);
+    }
 
     [Fact]
     public void Failed_trials_become_rare()
     {
-        Assert.InRange(ShareInPlace(600, 200, 45, 25), 0.01, 0.05);
-        Assert.InRange(ShareInPlace(3000, 200, 45, 25), 0.005, 0.015);
+        Assert.InRange(ShareInPlace(600, 200, 45, 25), 0.01, 0.08);
+        Assert.InRange(ShareInPlace(3000, 200, 45, 25), 0.01, 0.05);
     }
 
     [Theory]
     [InlineData(30, 58, 87)]
     [InlineData(200, 45, 25)]
+    [InlineData(200, 400, 87)]
     public void It_is_given_up_when_the_load_falls_or_the_limits_change(double load, double journal, double inPlace)
     {
-        ShareInPlace(60, 200, 58, 87);
-        ShareInPlace(6, load, journal, inPlace);
+        ShareInPlace(30, 200, 58, 87);
+        ShareInPlace(60, load, journal, inPlace);
 
-        Assert.InRange(ShareInPlace(600, load, journal, inPlace), 0, 0.05);
+        Assert.InRange(ShareInPlace(600, load, journal, inPlace), 0, 0.08);
     }
 
-    // Rates are in MB/s. Returns the share of the time with the smaller threshold.
-    private double ShareInPlace(int seconds, double load, double journal, double inPlace)
+    [Fact]
+    public void One_large_frame_among_small_ones_begins_no_trial()
     {
-        int small = 0;
-        for (int i = 0; i < 2 * seconds; i++)
+        for (int i = 0; i < 10; i++)
         {
-            bool isSmall = threshold.Bytes < Limits.OperationBytes;
-            small += isSmall ? 1 : 0;
-            now += TimeSpan.FromSeconds(0.5);
-            durable += Math.Min(load, isSmall ? inPlace : journal) * 1e6 / 2;
-            threshold.Observe(now, (long)durable, isReleasing: !isSmall, isBehind: !isSmall && load > journal);
+            threshold.Framed(Limits.JournalFrameBytes);
+            for (int small = 0; small < 10; small++)
+                threshold.Framed(Limits.BlockBytes);
+            Observe(isBehind: false);
         }
 
-        return small / (2.0 * seconds);
+        Assert.False(threshold.IsOnTrial);
     }
+
+    // Rates are in MB/s, and that of the journal is half of the bandwidth. Returns the share of the time with the smaller threshold.
+    private double ShareInPlace(int seconds, double load, double journal, double inPlace)
+    {
+        const double RingBytes = 100e6;
+        int small = 0;
+        for (int i = 0; i < seconds / Step; i++)
+        {
+            // Frames go first until the ring is full. A flush in place first writes what is left of them.
+            double bandwidth = 2 * journal * 1e6 * Step,
+                offered = load * 1e6 * Step,
+                taken = threshold.IsOnTrial
+                    ? Math.Min(offered, inPlace * 1e6 * Step * Math.Max(0, 1 - dirty / bandwidth))
+                    : Math.Min(offered, dirty < RingBytes ? bandwidth : bandwidth / 2);
+            dirty = Math.Max(0, dirty + (threshold.IsOnTrial ? -bandwidth : 2 * taken - bandwidth));
+            durable += taken;
+            small += threshold.IsOnTrial ? 1 : 0;
+            if (!threshold.IsOnTrial)
+                threshold.Framed(taken >= bandwidth ? Limits.JournalFrameBytes : Limits.BlockBytes);
+            Observe(isBehind: dirty >= RingBytes);
+        }
+
+        return small * Step / seconds;
+    }
+
+    private void Observe(bool isBehind) => threshold.Observe(now += TimeSpan.FromSeconds(Step), (long)durable, () => (long)dirty, isBehind);
 }
