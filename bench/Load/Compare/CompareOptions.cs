@@ -130,7 +130,7 @@ internal sealed record CompareOptions
     {
         var brief = new CompareOptions { Attempts = 1, Gibibytes = 0.5 };
         return args.Contains("--quick") ? brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 }
-            : args.Contains(CellCatalog.Headline) ? brief with { Runs = 3, WarmupSeconds = 75 }
+            : args.Contains(CellCatalog.Headline) ? brief with { Runs = 3, WarmupSeconds = 600 }
             : args.Contains(CellCatalog.DataPath) ? brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 }
             : new CompareOptions();
     }

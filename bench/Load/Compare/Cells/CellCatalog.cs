@@ -120,6 +120,7 @@ internal static class CellCatalog
                 new("% of a bare loop that appends and syncs"),
             ]
         ),
+        new KeyedCell(),
         new DefaultsCell(),
         .. WidthCatalog.All,
         new MemoryCell("memory-defaults", "resident memory after the cells above", FlushTier.Defaults, [new("MB under load")]),
@@ -153,9 +154,9 @@ internal static class CellCatalog
     [
         EverydayCell.OneNode,
         EverydayCell.ThreeNodes,
-        "production",
         "librdkafka-produce-big",
         "librdkafka-consume-big",
+        "librdkafka-keyed",
         "producer-perf",
         "wide-full",
         "wide-full-pagecache",
