@@ -36,11 +36,13 @@ public sealed class ChartTests
     {
         const string Rows = """
             | `start` | ms to the first record | 1 | 2 |
-            | | MB idle | 3 | 1 |
-            | is killed | to new leaders and ISRs | 1 | 40 |
-            | `rebalance` | Java, a member joins: ms that a moving partition has no reader | 1 | 5 |
-            | `far` | MB/s | 6 | 1 |
-            | `full_48` | MB/s | 1 | 7 |
+            | `memory-defaults` | MB under load | 3 | 1 |
+            | `wide-full` | records/s | 5 | 1 |
+            | `librdkafka-produce-big` | MB/s | 6 | 1 |
+            | `librdkafka-keyed` | records/s | 1 | 7 |
+
+            | figure | one Kafka broker | one Moldau node | ratio |
+            | 2,000 records/s: cores | 40 | 1 | 0.025 |
             """;
 
         IEnumerable<string> texts = XElement.Parse(ResultsChart.Render(Header + Rows)).Elements().Select(static each => each.Value);

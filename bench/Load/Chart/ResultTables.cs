@@ -3,7 +3,7 @@ using Moldau.Load.Compare.Report;
 
 namespace Moldau.Load.Chart;
 
-/// <summary>Reads figures from the tables of bench/RESULTS.md that have the columns cell, figure, Moldau and Apache Kafka.</summary>
+/// <summary>Reads figures from the tables of bench/RESULTS.md that compare Moldau with Apache Kafka.</summary>
 internal static class ResultTables
 {
     /// <summary>Returns the medians of both brokers in one row.</summary>
@@ -34,6 +34,8 @@ internal static class ResultTables
 
             string[] row = line.Split('|', StringSplitOptions.TrimEntries)[1..^1];
             header ??= row;
+            if (header is ["figure", "one Kafka broker", "one Moldau node", ..])
+                yield return ["`everyday`", row[0], row[2], row[1]];
             if (row.Length < 4 || !ComparesBrokers(header))
                 continue;
 

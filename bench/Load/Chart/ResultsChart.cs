@@ -18,20 +18,15 @@ internal static class ResultsChart
         BetterColour = "#2f7fd6",
         WorseColour = "#c9621a";
 
-    // Timers, the network or the volumes decide the last four figures, and not the speed of the code. The first two are those of a start.
+    // Headline cells, so that all but the start are measured after a warm-up.
     private static readonly Subject[] Subjects =
     [
         new("From the start to the first record", "`start`", "ms to the first record", "ms"),
-        new("Memory of an idle broker", "`start`", "MB idle", "MB"),
-        new("New leaders after a broker is killed", "is killed", "to new leaders and ISRs", "s"),
-        new(
-            "Pause of a partition when a consumer joins",
-            "`rebalance`",
-            "Java, a member joins: ms that a moving partition has no reader",
-            "ms"
-        ),
-        new("Throughput of a consumer 30 ms away", "`far`", "MB/s", "MB/s", IsMoreBetter: true),
-        new("Write throughput on cloud volumes", "`full_48`", "MB/s", "MB/s", IsMoreBetter: true),
+        new("Memory under load, with the default heap", "`memory-defaults`", "MB under load", "MB"),
+        new("CPU time at 2,000 records/s", "`everyday`", "2,000 records/s: cores", "cores"),
+        new("Many producers of small batches", "`wide-full`", "records/s", "records/s", IsMoreBetter: true),
+        new("One producer of large batches", "`librdkafka-produce-big`", "MB/s", "MB/s", IsMoreBetter: true),
+        new("One producer of keyed records, 500 partitions", "`librdkafka-keyed`", "records/s", "records/s", IsMoreBetter: true),
     ];
 
     public static string ResultsPath => Path.Combine(RepositoryFolder.Root, "bench", "RESULTS.md");

@@ -76,10 +76,8 @@ internal sealed class CloudBench(CloudOptions options, Region region, CloudRepor
             $"{Machine.Describe()}; {state}. Volumes with {options.FileSystem}{limits}; "
             + $"{options.RoundTripMs} ms between hosts.{verdict}\n\n{report.Details()}";
         Console.WriteLine($"\n{details}");
-        if (options.Section is not { } section)
-            return;
-        ResultsFile.Write(ResultsChart.ResultsPath, section, details);
-        ResultsChart.Write();
+        if (options.Section is { } section)
+            ResultsFile.Write(ResultsChart.ResultsPath, section, details);
     }
 
     /// <summary>Starts a cluster for the first cell, and takes cells from the queue while the cluster suits them and is healthy.</summary>
