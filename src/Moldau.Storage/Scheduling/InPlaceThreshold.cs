@@ -21,7 +21,7 @@ internal sealed class InPlaceThreshold
     // What the journal has carried becomes outdated, so even a good trial ends.
     private static readonly TimeSpan JournalWindow = TimeSpan.FromSeconds(0.9),
         TrialWindow = TimeSpan.FromSeconds(1.9),
-        LongestTrial = TimeSpan.FromMinutes(1),
+        LongestTrial = TimeSpan.FromMinutes(5),
         FirstPause = TimeSpan.FromSeconds(15),
         LongestPause = TimeSpan.FromMinutes(5);
 

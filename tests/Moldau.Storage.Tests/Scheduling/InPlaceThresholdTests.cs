@@ -41,13 +41,13 @@ public sealed class InPlaceThresholdTests
     }
 
     [Theory]
-    [InlineData(30, 58, 87)]
-    [InlineData(200, 45, 25)]
-    [InlineData(200, 400, 87)]
-    public void It_is_given_up_when_the_load_falls_or_the_limits_change(double load, double journal, double inPlace)
+    [InlineData(30, 58, 87, 5)]
+    [InlineData(200, 45, 25, 5)]
+    [InlineData(200, 400, 87, 300)]
+    public void It_is_given_up_when_the_load_falls_or_the_limits_change(double load, double journal, double inPlace, int seconds)
     {
         ShareInPlace(30, 200, 58, 87);
-        ShareInPlace(60, load, journal, inPlace);
+        ShareInPlace(seconds, load, journal, inPlace);
 
         Assert.InRange(ShareInPlace(600, load, journal, inPlace), 0, 0.08);
     }
