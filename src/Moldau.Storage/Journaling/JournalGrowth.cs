@@ -22,8 +22,8 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : 
         && directory.Space.HasAmpleRoomFor(ring.Exists ? NextBytes : 0);
 
     /// <summary>Gets whether the ring needs another file, and can get it.</summary>
-    public bool IsGrowthDue =>
-        ring.Exists && ring.FreeBytes < Math.Clamp(ring.FreshBytes / 2, 1, 2 * Limits.JournalFileBytesMax) && CanGrow;
+    /// <remarks>The room for the frames that arrive during a release is made before it, while the volume has bandwidth to spare.</remarks>
+    public bool IsGrowthDue => ring.Exists && ring.FreeBytes <= ring.FreshBytes / 2 && CanGrow;
 
     private int NextBytes
     {
