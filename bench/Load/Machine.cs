@@ -21,7 +21,9 @@ internal static class Machine
     public static string Commit(string repository)
     {
         string head = Git(repository, "rev-parse", "--short", "HEAD");
-        return Git(repository, "status", "--porcelain", "--untracked-files=no").Length == 0 ? head : head + " with changes";
+        // The results of an earlier measurement are no change.
+        string changes = Git(repository, "status", "--porcelain", "--untracked-files=no", "--", ":!bench/RESULTS.md", ":!docs/images");
+        return changes.Length == 0 ? head : head + " with changes";
     }
 
     /// <summary>The resident memory of a process, in bytes.</summary>

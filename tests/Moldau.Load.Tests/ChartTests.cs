@@ -38,7 +38,7 @@ public sealed class ChartTests
             | `start` | ms to the first record | 1 | 2 |
             | `memory-defaults` | MB under load | 3 | 1 |
             | `wide-full` | records/s | 5 | 1 |
-            | `librdkafka-produce-big` | MB/s | 6 | 1 |
+            | `producer-perf` | MB/s | 6 | 1 |
             | `librdkafka-keyed` | records/s | 1 | 7 |
 
             | figure | one Kafka broker | one Moldau node | ratio |
@@ -48,7 +48,7 @@ public sealed class ChartTests
         IEnumerable<string> texts = XElement.Parse(ResultsChart.Render(Header + Rows)).Elements().Select(static each => each.Value);
 
         Assert.Equal(
-            ["40× better", "6.0× better", "5.0× better", "2.0× better", "3.0× worse", "7.0× worse"],
+            ["40.0× better", "6.0× better", "5.0× better", "2.0× better", "3.0× worse", "7.0× worse"],
             texts.Where(static text => text.Contains('×', StringComparison.Ordinal))
         );
     }

@@ -24,9 +24,9 @@ internal static class ResultsChart
         new("From the start to the first record", "`start`", "ms to the first record", "ms"),
         new("Memory under load, with the default heap", "`memory-defaults`", "MB under load", "MB"),
         new("CPU time at 2,000 records/s", "`everyday`", "2,000 records/s: cores", "cores"),
-        new("Many producers of small batches", "`wide-full`", "records/s", "records/s", IsMoreBetter: true),
-        new("One producer of large batches", "`librdkafka-produce-big`", "MB/s", "MB/s", IsMoreBetter: true),
-        new("One producer of keyed records, 500 partitions", "`librdkafka-keyed`", "records/s", "records/s", IsMoreBetter: true),
+        new("24 producers of small batches, 500 partitions", "`wide-full`", "records/s", "records/s", IsMoreBetter: true),
+        new("One librdkafka producer, 500 partitions", "`librdkafka-keyed`", "records/s", "records/s", IsMoreBetter: true),
+        new("One Java producer, one partition", "`producer-perf`", "MB/s", "MB/s", IsMoreBetter: true),
     ];
 
     public static string ResultsPath => Path.Combine(RepositoryFolder.Root, "bench", "RESULTS.md");
@@ -78,7 +78,7 @@ internal static class ResultsChart
     {
         (double factor, string verdict, string colour) =
             bar.Ratio >= 1 ? (bar.Ratio, "better", BetterColour) : (1 / bar.Ratio, "worse", WorseColour);
-        string times = factor.ToString(factor < 10 ? "0.0" : "0", CultureInfo.InvariantCulture);
+        string times = factor.ToString(factor < 1.1 ? "0.00" : "0.0", CultureInfo.InvariantCulture);
         return string.Create(
             CultureInfo.InvariantCulture,
             $"""
