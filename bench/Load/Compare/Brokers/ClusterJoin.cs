@@ -17,7 +17,9 @@ internal static class ClusterJoin
             if (nodes.FirstOrDefault(node => !node.IsRunning) is { } ended)
                 throw new ProgramFailedException($"{ended.Program.Name} exited before the cluster was complete:\n{ended.Log}");
             if (Stopwatch.GetElapsedTime(began) > Limits.Join)
-                throw new ProgramFailedException($"{nodes.Count} nodes were no cluster after {Limits.Join}:\n{nodes[0].Log}");
+                throw new ProgramFailedException(
+                    $"{nodes.Count} nodes were no cluster after {Limits.Join}:\n{string.Join("\n\n", nodes.Select(static node => node.Log))}"
+                );
             await Task.Delay(Limits.SettlingStep);
         }
     }
