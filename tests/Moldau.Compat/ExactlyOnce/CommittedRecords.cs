@@ -28,7 +28,7 @@ internal sealed class CommittedRecords : IDisposable
                 while (_read.Count < count && Environment.TickCount64 - start < patience.TotalMilliseconds)
                 {
                     token.ThrowIfCancellationRequested();
-                    if (_consumer.Consume(TimeSpan.FromMilliseconds(200)) is { IsPartitionEOF: false } record)
+                    if (Next() is { IsPartitionEOF: false } record)
                         _read.Add(record);
                 }
 
@@ -38,4 +38,17 @@ internal sealed class CommittedRecords : IDisposable
         );
 
     public void Dispose() => _consumer.Dispose();
+
+    private ConsumeResult<byte[], byte[]>? Next()
+    {
+        try
+        {
+            return _consumer.Consume(TimeSpan.FromMilliseconds(200));
+        }
+        // The leader has not learned of the new topic yet. The client asks again.
+        catch (ConsumeException early) when (early.Error.Code == ErrorCode.UnknownTopicOrPart)
+        {
+            return null;
+        }
+    }
 }
