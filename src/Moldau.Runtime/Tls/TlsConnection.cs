@@ -172,11 +172,8 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
             await SendAlertAsync();
             if (e is TlsHandshakeException)
                 throw;
-            throw new TlsHandshakeException(
-                e is IOException or InvalidOperationException ? TlsFailure.ConnectionLost : TlsFailure.Refused,
-                (e.InnerException ?? e).Message,
-                e
-            );
+            bool isLost = e is IOException or InvalidOperationException || Volatile.Read(ref isClosed) != 0;
+            throw new TlsHandshakeException(isLost ? TlsFailure.ConnectionLost : TlsFailure.Refused, (e.InnerException ?? e).Message, e);
         }
         finally
         {

@@ -116,6 +116,26 @@ public sealed class TlsConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_handshake_that_is_aborted_here_is_not_reported_as_a_refusal()
+    {
+        ValueTask<IConnection> connecting = transport.ConnectAsync("127.0.0.1", listener.Local.Port, Token);
+        var server = new TlsConnection((await listener.AcceptAsync(Token))!, buffers);
+        var client = new TlsConnection(await connecting, buffers);
+        SslServerAuthenticationOptions options = ServerOptions();
+        options.ClientCertificateRequired = true;
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+        {
+            server.Abort();
+            return certificate is not null;
+        };
+        Task connected = client.ConnectAsync(ClientOptions(), Token);
+        TlsHandshakeException failure = await Assert.ThrowsAsync<TlsHandshakeException>(() => server.AcceptAsync(options, Token));
+        Assert.Equal(TlsFailure.ConnectionLost, failure.Failure);
+        await connected.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        client.Abort();
+    }
+
+    [Fact]
     public async Task A_TLS_alert_contains_the_reason_of_the_refusal()
     {
         ValueTask<IConnection> connecting = transport.ConnectAsync("127.0.0.1", listener.Local.Port, Token);
