@@ -71,6 +71,23 @@ public sealed class InFlightTests
     }
 
     [Fact]
+    public async Task An_order_behind_the_watermark_meets_the_row_that_its_key_had_at_the_watermark()
+    {
+        TopologyDriver driver = Drive(
+            static app =>
+                app.Stream<string, string>("orders")
+                    .KeyBy(static customer => customer, "by-customer")
+                    .Join(app.Table<string, string>("customers"), static (_, region) => region)
+                    .To("out"),
+            OnePartition
+        );
+        await CatchUpAsync(driver, ["customers ada north 100"]);
+        await CatchUpAsync(driver, ["customers ada south 200", "orders 1 ada 1"]);
+        await CatchUpAsync(driver, ["orders 2 ada 2"]);
+        Assert.Equal(["ada north", "ada south"], await driver.TakeAsync());
+    }
+
+    [Fact]
     public async Task A_left_join_takes_no_later_row_and_no_join_takes_one_for_a_deleted_row()
     {
         TopologyDriver driver = Drive(

@@ -13,7 +13,8 @@ namespace Moldau.Compat.Streams;
 /// <remarks>
 /// Each order has a total of its own and is suspicious, so that a lost or repeated one shows in both outputs. The results must not depend
 /// on which task is ahead. So the orders of a window, which close the one before, are written when the changelogs have all earlier ones, and
-/// customers move to another region only in the windows in which they order nothing.
+/// customers move to another region only in the windows in which they order nothing. A move has the time of the window for which it holds:
+/// with today's time, an order could meet the region before.
 /// </remarks>
 internal sealed class ShopLedger(ConfluentClient client) : IDisposable
 {
@@ -128,7 +129,7 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
         Dictionary<string, string> rows = Enumerable
             .Range(0, Customers)
             .ToDictionary(customer => NameOf(window, customer), customer => $$"""{"Region":"{{RegionOf(window, customer)}}"}""");
-        await Task.WhenAll(rows.Select(row => WriteAsync("customers", row.Key, row.Value, token)));
+        await Task.WhenAll(rows.Select(row => WriteAsync("customers", row.Key, row.Value, StartOf(window), token)));
         return rows;
     }
 
@@ -146,9 +147,8 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
                 string key = $"{region}@{StartOf(window).ToUnixTimeMilliseconds()}";
                 sums[key] = sums.GetValueOrDefault(key) + total;
                 _suspicious.Add($"{name}: {total} in {region}");
-                writing.Add(
-                    WriteAsync("orders", $"{total}", $$"""{"CustomerId":"{{name}}","Total":{{total}},"Placed":"{{placed:O}}"}""", token)
-                );
+                string order = $$"""{"CustomerId":"{{name}}","Total":{{total}},"Placed":"{{placed:O}}"}""";
+                writing.Add(WriteAsync("orders", $"{total}", order, DateTimeOffset.UtcNow, token));
             }
 
             // Spreads a window over several transactions.
@@ -159,10 +159,15 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
         return sums.ToDictionary(static sum => sum.Key, static sum => $"{sum.Value}");
     }
 
-    private Task WriteAsync(string topic, string key, string value, CancellationToken token) =>
+    private Task WriteAsync(string topic, string key, string value, DateTimeOffset time, CancellationToken token) =>
         _producer.ProduceAsync(
             topic,
-            new Message<byte[]?, byte[]?> { Key = Encoding.UTF8.GetBytes(key), Value = Encoding.UTF8.GetBytes(value) },
+            new Message<byte[]?, byte[]?>
+            {
+                Key = Encoding.UTF8.GetBytes(key),
+                Value = Encoding.UTF8.GetBytes(value),
+                Timestamp = new Timestamp(time),
+            },
             token
         );
 
