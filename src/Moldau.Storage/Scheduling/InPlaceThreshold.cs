@@ -4,7 +4,12 @@ namespace Moldau.Storage.Scheduling;
 /// Decides from how many waiting bytes a log is flushed in place. The journal writes each byte twice, so while producers wait for it, a
 /// smaller threshold gets a trial. That lasts for as long as it carries more than the journal did. Pure; one thread observes.
 /// </summary>
-internal sealed class InPlaceThreshold
+/// <remarks>
+/// A write waits for its slowest replica, so a trial gains nothing while the other replicas use their journals. A pause therefore ends at a
+/// multiple of its length by the time of day, when those of the other nodes end too.
+/// </remarks>
+/// <param name="timeOfDay">Returns the time since midnight, UTC.</param>
+internal sealed class InPlaceThreshold(Func<TimeSpan> timeOfDay)
 {
     /// <summary>The threshold outside a trial. Batches with a limit of <see cref="Limits.OperationBytes"/> stay somewhat below it.</summary>
     public const int UsualBytes = 208 * 1024;
@@ -15,15 +20,16 @@ internal sealed class InPlaceThreshold
     // Frames gather so much only if their own bytes keep the volume busy.
     private const int LargeFrameBytes = 384 * 1024;
 
-    // A smaller gain may be noise.
-    private const double Gain = 1.05;
+    // A smaller gain or loss may be noise.
+    private const double Gain = 1.05,
+        Loss = 0.8;
 
     // What the journal has carried becomes outdated, so even a good trial ends.
     private static readonly TimeSpan JournalWindow = TimeSpan.FromSeconds(0.9),
         TrialWindow = TimeSpan.FromSeconds(1.9),
         LongestTrial = TimeSpan.FromMinutes(5),
         FirstPause = TimeSpan.FromSeconds(15),
-        LongestPause = TimeSpan.FromMinutes(5);
+        LongestPause = TimeSpan.FromMinutes(4);
 
     private volatile bool isOnTrial;
     private (TimeSpan At, long Durable, long Dirty)? window;
@@ -72,11 +78,14 @@ internal sealed class InPlaceThreshold
             return;
         else if (rate > Gain * journalRate)
             (isOnTrial, pause) = (now - trialBegan < LongestTrial, TimeSpan.Zero);
+        // After a gain there is no pause: the load has probably ended.
+        else if (pause == TimeSpan.Zero)
+            (isOnTrial, pause) = (false, FirstPause);
         else
         {
-            // After a gain there is no pause: the load has probably ended.
-            (isOnTrial, pausedUntil) = (false, now + pause);
-            pause = TimeSpan.FromTicks(Math.Clamp(4 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
+            long length = rate > Loss * journalRate ? FirstPause.Ticks : pause.Ticks;
+            (isOnTrial, pausedUntil) = (false, now + TimeSpan.FromTicks(length - timeOfDay().Ticks % length));
+            pause = TimeSpan.FromTicks(Math.Min(4 * length, LongestPause.Ticks));
         }
     }
 }

@@ -41,6 +41,7 @@ public sealed class IoScheduler
 
     internal IoScheduler(LogDirectory directory)
     {
+        Threshold = new(() => directory.Scheduler.Time.GetUtcNow().TimeOfDay);
         this.directory = directory;
         createdAt = directory.Scheduler.Time.GetTimestamp();
         meter = new VolumeMeter(() => directory.Files.DeviceOf(directory.Path));
@@ -64,7 +65,7 @@ public sealed class IoScheduler
     public bool DelaysAppends => Backlog.IsFull || HasBlockedWrites || StalledFor > Recent;
 
     /// <summary>Gets the waiting bytes from which a log is flushed in place.</summary>
-    internal InPlaceThreshold Threshold { get; } = new();
+    internal InPlaceThreshold Threshold { get; }
 
     /// <summary>Gets the rate of a long task: unlimited, unless the release is behind or writes of producers have just queued.</summary>
     internal long BackgroundBytesPerSecond =>

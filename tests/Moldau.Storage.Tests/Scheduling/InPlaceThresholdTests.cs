@@ -6,10 +6,12 @@ public sealed class InPlaceThresholdTests
 {
     private const double Step = 0.5;
 
-    private readonly InPlaceThreshold threshold = new();
+    private readonly InPlaceThreshold threshold;
     private TimeSpan now;
     private double durable,
         dirty;
+
+    public InPlaceThresholdTests() => threshold = new(() => now);
 
     [Fact]
     public void A_journal_that_carries_the_load_gets_no_trial() => Assert.Equal(0, ShareInPlace(600, load: 50, journal: 58, inPlace: 87));
@@ -50,6 +52,24 @@ public sealed class InPlaceThresholdTests
         ShareInPlace(seconds, load, journal, inPlace);
 
         Assert.InRange(ShareInPlace(600, load, journal, inPlace), 0, 0.08);
+    }
+
+    [Theory]
+    [InlineData(5, 10)]
+    [InlineData(7, 100)]
+    [InlineData(33, 400)]
+    public void Replicas_that_fall_behind_at_different_times_come_to_share_a_trial(int second, int third)
+    {
+        int[] behindFrom = [0, second, third];
+        InPlaceThreshold[] replicas = [.. behindFrom.Select(_ => new InPlaceThreshold(() => now))];
+        for (; now.TotalSeconds < third + 30; now += TimeSpan.FromSeconds(Step))
+        {
+            durable += (Array.TrueForAll(replicas, static each => each.IsOnTrial) ? 87e6 : 58e6) * Step;
+            foreach ((InPlaceThreshold replica, int from) in replicas.Zip(behindFrom))
+                replica.Observe(now + TimeSpan.FromSeconds(from), (long)durable, static () => 0, isBehind: now.TotalSeconds >= from);
+        }
+
+        Assert.All(replicas, static each => Assert.True(each.IsOnTrial));
     }
 
     [Fact]
