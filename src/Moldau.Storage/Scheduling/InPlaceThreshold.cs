@@ -8,8 +8,7 @@ namespace Moldau.Storage.Scheduling;
 /// A write waits for its slowest replica, so a trial gains nothing while the other replicas use their journals. A pause therefore ends at a
 /// multiple of its length by the time of day, when those of the other nodes end too.
 /// </remarks>
-/// <param name="timeOfDay">Returns the time since midnight, UTC.</param>
-internal sealed class InPlaceThreshold(Func<TimeSpan> timeOfDay)
+internal sealed class InPlaceThreshold
 {
     /// <summary>The threshold outside a trial. Batches with a limit of <see cref="Limits.OperationBytes"/> stay somewhat below it.</summary>
     public const int UsualBytes = 208 * 1024;
@@ -50,10 +49,11 @@ internal sealed class InPlaceThreshold(Func<TimeSpan> timeOfDay)
 
     /// <summary>Takes a sample. Called a few times a second while logs are written.</summary>
     /// <param name="now">The time of a clock that only runs forward.</param>
+    /// <param name="timeOfDay">The time since midnight, UTC.</param>
     /// <param name="durableBytes">All appended bytes that have become durable.</param>
     /// <param name="dirtyBytes">Returns the bytes that the logs of the ring still have to write in place.</param>
     /// <param name="isBehind">Whether the release is behind.</param>
-    public void Observe(TimeSpan now, long durableBytes, Func<long> dirtyBytes, bool isBehind)
+    public void Observe(TimeSpan now, TimeSpan timeOfDay, long durableBytes, Func<long> dirtyBytes, bool isBehind)
     {
         bool producersWait = Interlocked.Exchange(ref excessFrameBytes, 0) > 0 || isBehind;
         if (!isOnTrial && (!producersWait || now < pausedUntil))
@@ -63,12 +63,12 @@ internal sealed class InPlaceThreshold(Func<TimeSpan> timeOfDay)
         else if (now - began >= (isOnTrial ? TrialWindow : JournalWindow))
         {
             long dirtyNow = dirtyBytes();
-            Judge(now, (now - began).TotalSeconds, durableBytes - durable, dirtyNow - dirty);
+            Judge(now, timeOfDay, (now - began).TotalSeconds, durableBytes - durable, dirtyNow - dirty);
             window = isOnTrial ? (now, durableBytes, dirtyNow) : null;
         }
     }
 
-    private void Judge(TimeSpan now, double seconds, long durable, long dirtied)
+    private void Judge(TimeSpan now, TimeSpan timeOfDay, double seconds, long durable, long dirtied)
     {
         // A byte that awaits its second write counts half. A trial is not judged while it makes up for many such writes.
         double rate = (durable - dirtied / 2) / seconds;
@@ -84,7 +84,7 @@ internal sealed class InPlaceThreshold(Func<TimeSpan> timeOfDay)
         else
         {
             long length = rate > Loss * journalRate ? FirstPause.Ticks : pause.Ticks;
-            (isOnTrial, pausedUntil) = (false, now + TimeSpan.FromTicks(length - timeOfDay().Ticks % length));
+            (isOnTrial, pausedUntil) = (false, now + TimeSpan.FromTicks(length - timeOfDay.Ticks % length));
             pause = TimeSpan.FromTicks(Math.Min(4 * length, LongestPause.Ticks));
         }
     }

@@ -41,7 +41,6 @@ public sealed class IoScheduler
 
     internal IoScheduler(LogDirectory directory)
     {
-        Threshold = new(() => directory.Scheduler.Time.GetUtcNow().TimeOfDay);
         this.directory = directory;
         createdAt = directory.Scheduler.Time.GetTimestamp();
         meter = new VolumeMeter(() => directory.Files.DeviceOf(directory.Path));
@@ -65,7 +64,7 @@ public sealed class IoScheduler
     public bool DelaysAppends => Backlog.IsFull || HasBlockedWrites || StalledFor > Recent;
 
     /// <summary>Gets the waiting bytes from which a log is flushed in place.</summary>
-    internal InPlaceThreshold Threshold { get; }
+    internal InPlaceThreshold Threshold { get; } = new();
 
     /// <summary>Gets the rate of a long task: unlimited, unless the release is behind or writes of producers have just queued.</summary>
     internal long BackgroundBytesPerSecond =>
@@ -119,7 +118,13 @@ public sealed class IoScheduler
     {
         TimeSpan now = Now;
         bool isBehind = directory.Journal.Release.IsBehind;
-        Threshold.Observe(now, Backlog.DurableBytes, directory.Journal.DirtyBytes, isBehind);
+        Threshold.Observe(
+            now,
+            directory.Scheduler.Time.GetUtcNow().TimeOfDay,
+            Backlog.DurableBytes,
+            directory.Journal.DirtyBytes,
+            isBehind
+        );
         if (meter.Sample(now, isBehind || Backlog.IsFull) == true || isBehind)
             Volatile.Write(ref pressedUntil, (now + YieldTime).Ticks);
     }

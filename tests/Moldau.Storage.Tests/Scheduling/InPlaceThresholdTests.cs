@@ -6,12 +6,10 @@ public sealed class InPlaceThresholdTests
 {
     private const double Step = 0.5;
 
-    private readonly InPlaceThreshold threshold;
+    private readonly InPlaceThreshold threshold = new();
     private TimeSpan now;
     private double durable,
         dirty;
-
-    public InPlaceThresholdTests() => threshold = new(() => now);
 
     [Fact]
     public void A_journal_that_carries_the_load_gets_no_trial() => Assert.Equal(0, ShareInPlace(600, load: 50, journal: 58, inPlace: 87));
@@ -61,12 +59,12 @@ public sealed class InPlaceThresholdTests
     public void Replicas_that_fall_behind_at_different_times_come_to_share_a_trial(int second, int third)
     {
         int[] behindFrom = [0, second, third];
-        InPlaceThreshold[] replicas = [.. behindFrom.Select(_ => new InPlaceThreshold(() => now))];
+        InPlaceThreshold[] replicas = [.. behindFrom.Select(static _ => new InPlaceThreshold())];
         for (; now.TotalSeconds < third + 30; now += TimeSpan.FromSeconds(Step))
         {
             durable += (Array.TrueForAll(replicas, static each => each.IsOnTrial) ? 87e6 : 58e6) * Step;
             foreach ((InPlaceThreshold replica, int from) in replicas.Zip(behindFrom))
-                replica.Observe(now + TimeSpan.FromSeconds(from), (long)durable, static () => 0, isBehind: now.TotalSeconds >= from);
+                replica.Observe(now + TimeSpan.FromSeconds(from), now, (long)durable, static () => 0, isBehind: now.TotalSeconds >= from);
         }
 
         Assert.All(replicas, static each => Assert.True(each.IsOnTrial));
@@ -110,5 +108,6 @@ public sealed class InPlaceThresholdTests
         return small * Step / seconds;
     }
 
-    private void Observe(bool isBehind) => threshold.Observe(now += TimeSpan.FromSeconds(Step), (long)durable, () => (long)dirty, isBehind);
+    private void Observe(bool isBehind) =>
+        threshold.Observe(now += TimeSpan.FromSeconds(Step), now, (long)durable, () => (long)dirty, isBehind);
 }
