@@ -9,6 +9,9 @@ namespace Moldau.Storage.Journaling;
 /// </summary>
 internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
 {
+    /// <summary>The <see cref="Urgency"/> from which other background work gets its minimum.</summary>
+    public const double Behind = 0.5;
+
     // The part of a release that is done when the pages of its logs are written.
     private const double WrittenShare = 0.8;
 
@@ -28,10 +31,13 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
     public long ClientRoomBytes => isRunning ? (long)(RoomBytes * (1 + Volatile.Read(ref done)) / 2) : RoomBytes;
 
     /// <summary>Gets whether new frames have used half of their room, and the release has not ended.</summary>
-    public bool IsBehind => isRunning && ring.FreshBytes >= RoomBytes / 2;
+    public bool IsBehind => isRunning && ring.FreshBytes >= Behind * RoomBytes;
 
-    /// <summary>Gets whether the release is behind, or would keep records in the ring for too long.</summary>
-    public bool IsUrgent => IsBehind || (isRunning && directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2);
+    /// <summary>Gets the part of their room that new frames have used; 1 if the release would keep records in the ring for too long.</summary>
+    public double Urgency =>
+        !isRunning ? 0
+        : directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2 ? 1
+        : Math.Min(1, (double)ring.FreshBytes / RoomBytes);
 
     private bool GoesOn => !closing.IsCancellationRequested && !directory.IsOffline;
 

@@ -19,21 +19,20 @@ internal sealed class InPlaceThreshold
     // Frames gather so much only if their own bytes keep the volume busy.
     private const int LargeFrameBytes = 384 * 1024;
 
-    // A smaller gain or loss may be noise.
-    private const double Gain = 1.05,
-        Loss = 0.8;
+    // A smaller gain may be noise. Writing each byte only once cannot explain a larger one, so the journal's rate is outdated.
+    private const double GainMin = 1.05,
+        GainMax = 2.2;
 
-    // What the journal has carried becomes outdated, so even a good trial ends.
     private static readonly TimeSpan JournalWindow = TimeSpan.FromSeconds(0.9),
         TrialWindow = TimeSpan.FromSeconds(1.9),
-        LongestTrial = TimeSpan.FromMinutes(5),
-        FirstPause = TimeSpan.FromSeconds(15),
-        LongestPause = TimeSpan.FromMinutes(4);
+        ShortestTurn = TimeSpan.FromSeconds(20),
+        LongestTurn = 16 * ShortestTurn;
 
     private volatile bool isOnTrial;
     private (TimeSpan At, long Durable, long Dirty)? window;
     private TimeSpan trialBegan,
-        pause = FirstPause,
+        longestTrial = ShortestTurn,
+        pause = ShortestTurn,
         pausedUntil;
     private long excessFrameBytes;
     private double journalRate;
@@ -70,22 +69,29 @@ internal sealed class InPlaceThreshold
 
     private void Judge(TimeSpan now, TimeSpan timeOfDay, double seconds, long durable, long dirtied)
     {
-        // A byte that awaits its second write counts half. A trial is not judged while it makes up for many such writes.
+        // A byte that awaits its second write counts half. A trial really begins when it has made up for most such writes.
         double rate = (durable - dirtied / 2) / seconds;
         if (!isOnTrial)
             (isOnTrial, trialBegan, journalRate) = (true, now, rate);
         else if (-dirtied > durable / 2)
-            return;
-        else if (rate > Gain * journalRate)
-            (isOnTrial, pause) = (now - trialBegan < LongestTrial, TimeSpan.Zero);
-        // After a gain there is no pause: the load has probably ended.
-        else if (pause == TimeSpan.Zero)
-            (isOnTrial, pause) = (false, FirstPause);
-        else
-        {
-            long length = rate > Loss * journalRate ? FirstPause.Ticks : pause.Ticks;
-            (isOnTrial, pausedUntil) = (false, now + TimeSpan.FromTicks(length - timeOfDay.Ticks % length));
-            pause = TimeSpan.FromTicks(Math.Min(4 * length, LongestPause.Ticks));
-        }
+            trialBegan = now;
+        else if (rate <= GainMin * journalRate || now - trialBegan >= (rate < GainMax * journalRate ? longestTrial : ShortestTurn))
+            EndTrial(now, timeOfDay);
     }
+
+    // A window may have been atypical, and limits change. So the two thresholds take turns, which grow for the one that keeps winning.
+    private void EndTrial(TimeSpan now, TimeSpan timeOfDay)
+    {
+        isOnTrial = false;
+        if (now - trialBegan >= ShortestTurn / 2)
+        {
+            (longestTrial, pause) = (Longer(longestTrial), ShortestTurn);
+            return;
+        }
+
+        pausedUntil = now + pause - TimeSpan.FromTicks(timeOfDay.Ticks % pause.Ticks);
+        (longestTrial, pause) = (ShortestTurn, Longer(pause));
+    }
+
+    private static TimeSpan Longer(TimeSpan turn) => turn < LongestTurn ? 4 * turn : turn;
 }

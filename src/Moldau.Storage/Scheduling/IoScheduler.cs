@@ -1,3 +1,5 @@
+using Moldau.Storage.Journaling;
+
 namespace Moldau.Storage.Scheduling;
 
 /// <summary>
@@ -92,8 +94,9 @@ public sealed class IoScheduler
     {
         if (work == IoClass.Awaited)
             return AwaitedShare;
-        if (directory.Journal.Release.IsUrgent)
-            return work == IoClass.Release ? FullShare : LeastShare;
+        double urgency = directory.Journal.Release.Urgency;
+        if (work != IoClass.Release && urgency >= JournalRelease.Behind)
+            return LeastShare;
         TimeSpan now = Now;
         int classes = 0;
         lock (gate)
@@ -103,8 +106,9 @@ public sealed class IoScheduler
                 classes += now < activeUntil[(int)each] ? 1 : 0;
         }
 
-        IoShare all = Yields ? YieldingShare : FullShare;
-        return new IoShare(Math.Max(LeastShare.Flushes, all.Flushes / classes), Math.Max(LeastShare.Bytes, all.Bytes / classes));
+        IoShare share = (Yields ? YieldingShare : FullShare).Times(1.0 / classes).AtLeast(LeastShare);
+        // In proportion, so that the release takes no more of the volume than it needs to keep up.
+        return work == IoClass.Release ? share.AtLeast(FullShare.Times(urgency)) : share;
     }
 
     /// <summary>Runs a read of logs that may wait for the volume, when it is its turn.</summary>
@@ -175,7 +179,12 @@ public sealed class IoScheduler
 /// <summary>Represents what some work may have in flight at a volume.</summary>
 /// <param name="Flushes">The number of flushes.</param>
 /// <param name="Bytes">The bytes.</param>
-public readonly record struct IoShare(int Flushes, int Bytes);
+public readonly record struct IoShare(int Flushes, int Bytes)
+{
+    internal IoShare Times(double factor) => new((int)(Flushes * factor), (int)(Bytes * factor));
+
+    internal IoShare AtLeast(IoShare least) => new(Math.Max(Flushes, least.Flushes), Math.Max(Bytes, least.Bytes));
+}
 
 /// <summary>Represents a wait for a write, until it is disposed.</summary>
 internal readonly struct AwaitedWrite(IoScheduler scheduler, TimeSpan began) : IDisposable

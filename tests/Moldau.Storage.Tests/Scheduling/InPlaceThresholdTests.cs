@@ -43,13 +43,38 @@ public sealed class InPlaceThresholdTests
     [Theory]
     [InlineData(30, 58, 87, 5)]
     [InlineData(200, 45, 25, 5)]
-    [InlineData(200, 400, 87, 300)]
+    [InlineData(200, 400, 87, 80)]
     public void It_is_given_up_when_the_load_falls_or_the_limits_change(double load, double journal, double inPlace, int seconds)
     {
         ShareInPlace(30, 200, 58, 87);
         ShareInPlace(seconds, load, journal, inPlace);
 
         Assert.InRange(ShareInPlace(600, load, journal, inPlace), 0, 0.08);
+    }
+
+    [Fact]
+    public void A_trial_that_won_against_a_slow_moment_of_the_journal_ends_soon()
+    {
+        ShareInPlace(2, load: 30, journal: 15, inPlace: 25);
+        Assert.True(threshold.IsOnTrial);
+
+        Assert.InRange(ShareInPlace(120, load: 30, journal: 45, inPlace: 25), 0.1, 0.25);
+    }
+
+    [Fact]
+    public void A_trial_ends_at_once_when_the_volume_gets_its_bandwidth_back()
+    {
+        Assert.InRange(ShareInPlace(150, load: 30, journal: 10, inPlace: 15), 0.9, 1);
+
+        Assert.InRange(ShareInPlace(60, load: 30, journal: 45, inPlace: 25), 0, 0.08);
+    }
+
+    [Fact]
+    public void The_time_for_what_the_journal_has_left_does_not_make_a_trial_a_success()
+    {
+        dirty = 2000e6;
+
+        Assert.InRange(ShareInPlace(600, 200, 45, 25), 0.01, 0.1);
     }
 
     [Theory]
@@ -60,14 +85,16 @@ public sealed class InPlaceThresholdTests
     {
         int[] behindFrom = [0, second, third];
         InPlaceThreshold[] replicas = [.. behindFrom.Select(static _ => new InPlaceThreshold())];
-        for (; now.TotalSeconds < third + 30; now += TimeSpan.FromSeconds(Step))
+        double before = 0;
+        for (; now.TotalSeconds < third + 600; now += TimeSpan.FromSeconds(Step))
         {
+            before = now.TotalSeconds <= third + 300 ? durable : before;
             durable += (Array.TrueForAll(replicas, static each => each.IsOnTrial) ? 87e6 : 58e6) * Step;
             foreach ((InPlaceThreshold replica, int from) in replicas.Zip(behindFrom))
                 replica.Observe(now + TimeSpan.FromSeconds(from), now, (long)durable, static () => 0, isBehind: now.TotalSeconds >= from);
         }
 
-        Assert.All(replicas, static each => Assert.True(each.IsOnTrial));
+        Assert.InRange((durable - before) / 300, 84e6, 87e6);
     }
 
     [Fact]

@@ -60,11 +60,11 @@ public sealed class IoSchedulerTests : ILogListener
             {
                 volume.Iops = iops;
                 PartitionLog[] logs = await Task.WhenAll(Enumerable.Range(0, 24).Select(i => CreateAsync($"t{i}")));
-                long endMs = store.NowMs + 26_000;
+                long endMs = store.NowMs + 18_000;
                 Task writing = Task.WhenAll(
                     logs.SelectMany(log => Enumerable.Range(0, 4).Select(_ => WriteUntilAsync(log, 14_000, endMs)))
                 );
-                await store.Pass(TimeSpan.FromSeconds(18));
+                await store.Pass(TimeSpan.FromSeconds(10));
                 (long appended, long written) = (Directory.Activity.AppendedBytes, volume.Bytes);
                 await store.Pass(TimeSpan.FromSeconds(8));
                 (appended, written) = (Directory.Activity.AppendedBytes - appended, volume.Bytes - written);
@@ -72,6 +72,26 @@ public sealed class IoSchedulerTests : ILogListener
 
                 Assert.InRange((double)written / appended, isOnce ? 0.9 : 1.5, isOnce ? 1.3 : 2.6);
                 Assert.InRange(appended / 8 / volume.BytesPerSecond, isOnce ? 0.6 : 0.25, 1);
+            },
+            journalBytes: 16 << 20
+        );
+
+    [Fact]
+    public void The_release_gets_more_in_flight_before_it_is_behind() =>
+        Run(
+            async () =>
+            {
+                PartitionLog[] logs = await Task.WhenAll(Enumerable.Range(0, 60).Select(i => CreateAsync($"t{i}")));
+                List<int> shares = [];
+                for (int i = 0; i < 10_000; i++, await store.Pass(TimeSpan.FromMilliseconds(1)))
+                {
+                    Append(logs[i % logs.Length], 4000);
+                    if (Directory.Journal.Release is { IsRunning: true, IsBehind: false })
+                        shares.Add(Directory.Io.ShareOf(IoClass.Release).Bytes);
+                }
+
+                Assert.InRange(shares.Min(), 1, 768 * 1024);
+                Assert.InRange(shares.Max(), 1024 * 1024, 2048 * 1024);
             },
             journalBytes: 16 << 20
         );
