@@ -171,7 +171,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         string? metadata = work.Find(static log => log.Partition == WellKnown.ClusterMetadata).Folder;
         if (metadata is not null)
         {
-            IReadOnlySet<string> tiered = TieredTopics.Read(store.Files, metadata);
+            IReadOnlySet<string> tiered = MetadataTopics.ReadTiered(store.Files, metadata);
             Leave(work.FindAll(log => tiered.Contains(log.Partition.Topic)));
         }
 

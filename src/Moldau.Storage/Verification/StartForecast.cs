@@ -109,7 +109,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
     private void OpenWaitingLogs(LogStore opened)
     {
         IReadOnlySet<string>? tiered = opened.Find(WellKnown.ClusterMetadata) is { } metadata
-            ? TieredTopics.Read(files, metadata.State.Folder)
+            ? MetadataTopics.ReadTiered(files, metadata.State.Folder)
             : null;
         TopicPartition[] partitions =
         [
