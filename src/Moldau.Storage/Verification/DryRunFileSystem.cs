@@ -55,7 +55,7 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
         {
             DryRunContent? content = Find(path);
             if (mode == FileOpen.CreateEmpty || (content is null && mode == FileOpen.OpenOrCreate))
-                files[path] = content = new DryRunContent(this, null, 0);
+                files[path] = content = new DryRunContent(null, 0);
             if (content is null)
                 throw new FileNotFoundException($"{path}: there is no such file", path);
             IFile? original = content is { Source: { } source, SourceBytes: > 0 } ? disk.Open(source, FileOpen.Read) : null;
@@ -202,7 +202,7 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
             return known;
         if (!disk.FileExists(path))
             return null;
-        return files[path] = new DryRunContent(this, path, disk.FileLength(path));
+        return files[path] = new DryRunContent(path, disk.FileLength(path));
     }
 
     private sealed class NullLock : IDisposable
