@@ -65,17 +65,11 @@ public sealed record VerifyReport(
 /// <param name="EndOffsetAfter">The end offset after the start.</param>
 public sealed record LogLoss(TopicPartition Partition, long EndOffset, long EndOffsetAfter);
 
-/// <summary>Represents a finding before it is known whether a start changes the file.</summary>
-/// <param name="Damage">The file, the position and the problem.</param>
-/// <param name="IsDamage">Whether it is damage.</param>
-/// <param name="Untouched">What a start does if it does not change the file.</param>
-internal readonly record struct RawFinding(FileDamage Damage, bool IsDamage, Response Untouched);
-
 /// <summary>Collects the findings of a verification, each with what a start does if it leaves the file unchanged.</summary>
-internal sealed class FindingList : List<RawFinding>
+internal sealed class FindingList : List<Finding>
 {
     /// <summary>Adds damage.</summary>
-    public void Damage(FileDamage damage, Response untouched) => Add(new RawFinding(damage, true, untouched));
+    public void Damage(FileDamage damage, Response untouched) => Add(damage, isDamage: true, untouched);
 
     /// <summary>Adds damage that concerns a whole file.</summary>
     public void Damage(string path, string problem, Response untouched) => Damage(new FileDamage(path, null, problem), untouched);
@@ -96,14 +90,17 @@ internal sealed class FindingList : List<RawFinding>
     }
 
     /// <summary>Adds something that a node leaves in normal operation.</summary>
-    public void Note(string path, string what, Response untouched) =>
-        Add(new RawFinding(new FileDamage(path, null, what), false, untouched));
+    public void Note(string path, string what, Response untouched) => Add(new FileDamage(path, null, what), isDamage: false, untouched);
+
+    private void Add(FileDamage damage, bool isDamage, Response untouched) =>
+        Add(new Finding(damage, isDamage, untouched.Outcome, untouched.Text, untouched.LengthAfter));
 }
 
 /// <summary>Describes what a start does.</summary>
 /// <param name="Outcome">The outcome.</param>
 /// <param name="Text">The description.</param>
-internal readonly record struct Response(StartOutcome Outcome, string Text)
+/// <param name="LengthAfter">The length to which the file is truncated.</param>
+internal readonly record struct Response(StartOutcome Outcome, string Text, long? LengthAfter = null)
 {
     public static Response Kept(string? why = null) => new(StartOutcome.Kept, why is null ? "kept" : $"kept: {why}");
 
@@ -112,6 +109,4 @@ internal readonly record struct Response(StartOutcome Outcome, string Text)
     public static Response Removed(string? when = null) => new(StartOutcome.Removed, when is null ? "removed" : $"removed {when}");
 
     public static Response Rebuilt(string from = "from the log") => new(StartOutcome.Rebuilt, $"rebuilt {from}");
-
-    public static Response Cut(long length) => new(StartOutcome.Cut, $"cut at byte {length}: the log loses the data after it");
 }

@@ -32,7 +32,7 @@ internal static class JournalCheck
                 ProvenEndFile.Write(replayed, directory, ends);
                 JournalNames.Delete(replayed, directory, content.Paths);
                 if (!wasClean)
-                    findings.AddRange(restore.Damage.Select(static each => new RawFinding(each, true, Corrupt)));
+                    restore.Damage.ForEach(each => findings.Damage(each, Corrupt));
                 findings.Note(path, Describe(restore), Response.Removed("after its replay"));
             }
             catch (IOException broken)

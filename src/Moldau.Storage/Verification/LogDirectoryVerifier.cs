@@ -83,7 +83,7 @@ public static class LogDirectoryVerifier
         Finding[] complete =
         [
             .. findings
-                .Select(raw => start.Of(raw))
+                .Select(start.Of)
                 .OrderBy(static finding => finding.Damage.Path, StringComparer.Ordinal)
                 .ThenBy(static finding => finding.Damage.Position ?? -1),
         ];
@@ -106,7 +106,7 @@ public static class LogDirectoryVerifier
     // A start compares files with the manifests and their copies. For an index it may name the wrong one of the two.
     private static void AddReported(StartForecast start, KeyValuePair<TopicPartition, PartitionCheck>[] logs, FindingList findings)
     {
-        HashSet<string> known = [.. findings.Where(static raw => raw.IsDamage).Select(static raw => raw.Damage.Path)];
+        HashSet<string> known = [.. findings.Where(static each => each.IsDamage).Select(static each => each.Damage.Path)];
         foreach ((string path, string problem, _, string remedy) in start.DamagedFiles)
         {
             if (problem != Recovery.IndexRebuild.Misfit && known.Add(path))

@@ -112,23 +112,21 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
         if (JournalMark.HasName(name) || name.StartsWith("moldau.", StringComparison.Ordinal))
             return;
         string path = Path.Join(folder, name);
-        DataFileKind kind = DataFileNames.KindOf(name);
-        if (DataFileNames.LeftoverSuffix(name) is { } leftover)
-        {
-            bool isDamage = leftover is SegmentNames.Cleaned or SegmentNames.Swap;
-            string what = leftover switch
-            {
-                SegmentNames.Deleted => "was deleted and is removed later",
-                SegmentNames.Cleaned => "belongs to a compaction that did not finish",
-                SegmentNames.Swap => "belongs to a compaction that finished but was not applied",
-                _ => "was being written",
-            };
-            Response untouched = leftover == SegmentNames.Deleted ? Response.Removed("after file.delete.delay.ms") : Response.Kept();
-            findings.Add(new RawFinding(new FileDamage(path, null, what), isDamage, untouched));
-            return;
-        }
+        if (DataFileNames.LeftoverSuffix(name) is not { } leftover)
+            CheckContent(path, name, segments);
+        else if (leftover == SegmentNames.Deleted)
+            findings.Note(path, "was deleted and is removed later", Response.Removed("after file.delete.delay.ms"));
+        else if (leftover == SegmentNames.Cleaned)
+            findings.Damage(path, "belongs to a compaction that did not finish", Response.Kept());
+        else if (leftover == SegmentNames.Swap)
+            findings.Damage(path, "belongs to a compaction that finished but was not applied", Response.Kept());
+        else
+            findings.Note(path, "was being written", Response.Kept());
+    }
 
-        switch (kind)
+    private void CheckContent(string path, string name, long[] segments)
+    {
+        switch (DataFileNames.KindOf(name))
         {
             case DataFileKind.ProducerSnapshot:
                 findings.Read(path, () => SmallFiles.Producers(files, path), Response.Kept("a newer one is used"));

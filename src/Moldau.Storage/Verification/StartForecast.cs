@@ -90,18 +90,18 @@ internal sealed class StartForecast(DryRunFileSystem files)
     }
 
     /// <summary>Completes a finding with what the start did to its file.</summary>
-    public Finding Of(in RawFinding raw)
+    public Finding Of(Finding found)
     {
-        string path = raw.Damage.Path;
+        string path = found.Damage.Path;
         foreach ((string directory, Exception failure) in offline)
         {
             if (failure.Message.Contains(path, StringComparison.Ordinal))
-                return new Finding(raw.Damage, raw.IsDamage, StartOutcome.Offline, $"the log directory {directory} goes offline", null);
+                return found with { Outcome = StartOutcome.Offline, Recovery = $"the log directory {directory} goes offline" };
         }
 
-        Response response = Respond(raw, path, out long? length);
-        string text = waiting.Contains(Path.GetDirectoryName(path) ?? "") ? $"{response.Text} ({UnlessTiered})" : response.Text;
-        return new Finding(raw.Damage, raw.IsDamage, response.Outcome, text, length);
+        if (Respond(found.Damage) is { } response)
+            found = found with { Outcome = response.Outcome, Recovery = response.Text, LengthAfter = response.LengthAfter };
+        return waiting.Contains(Path.GetDirectoryName(path) ?? "") ? found with { Recovery = $"{found.Recovery} ({UnlessTiered})" } : found;
     }
 
     // Neither the cluster's metadata nor the node's store is known here. Such logs are opened, so that the report has the records that they
@@ -132,33 +132,28 @@ internal sealed class StartForecast(DryRunFileSystem files)
         }
     }
 
-    private Response Respond(in RawFinding raw, string path, out long? lengthAfter)
+    // Returns null if the start has left the damage as it is.
+    private Response? Respond(FileDamage damage)
     {
-        lengthAfter = null;
-        if (FolderNames.TryParseFuture(Path.GetFileName(path), out _))
-            return RespondToCopy(path) ?? raw.Untouched;
-        DataFileKind kind = DataFileNames.KindOf(Path.GetFileName(path));
-        bool isLog = kind == DataFileKind.Segment && DataFileNames.LeftoverSuffix(Path.GetFileName(path)) is null;
+        string path = damage.Path,
+            name = Path.GetFileName(path);
+        if (FolderNames.TryParseFuture(name, out _))
+            return RespondToCopy(path);
+        DataFileKind kind = DataFileNames.KindOf(name);
+        bool isLog = kind == DataFileKind.Segment && DataFileNames.LeftoverSuffix(name) is null,
+            isIndex = kind is DataFileKind.OffsetIndex or DataFileKind.TimeIndex or DataFileKind.TransactionIndex;
         if (!files.Disk.FileExists(path))
-            return files.FileExists(path) && !isLog ? Response.Rebuilt() : raw.Untouched;
+            return files.FileExists(path) && !isLog ? Response.Rebuilt() : null;
         (StartOutcome outcome, long length) = files.ChangeOf(path);
-        switch (outcome)
+        return outcome switch
         {
-            case StartOutcome.Cut when raw.Damage.Position is { } at && at < length:
-                return raw.Untouched;
-            case StartOutcome.Cut:
-                lengthAfter = length;
-                return Response.Cut(length);
-            case StartOutcome.Removed:
-                return isLog ? new Response(outcome, "the segment is removed: the log ends before it") : Response.Removed();
-            case StartOutcome.Rebuilt:
-                return Response.Rebuilt();
-            case StartOutcome.Renamed:
-                return new Response(outcome, "renamed to its final name");
-            default:
-                bool isIndex = kind is DataFileKind.OffsetIndex or DataFileKind.TimeIndex or DataFileKind.TransactionIndex;
-                return isIndex && IsRebuiltWhenRead(path) ? Response.Rebuilt("from the log when the segment is first read") : raw.Untouched;
-        }
+            StartOutcome.Cut when damage.Position < length => null,
+            StartOutcome.Cut => new Response(outcome, $"cut at byte {length}: the log loses the data after it", length),
+            StartOutcome.Removed => isLog ? new Response(outcome, "the segment is removed: the log ends before it") : Response.Removed(),
+            StartOutcome.Rebuilt => Response.Rebuilt(),
+            StartOutcome.Renamed => new Response(outcome, "renamed to its final name"),
+            _ => isIndex && IsRebuiltWhenRead(path) ? Response.Rebuilt("from the log when the segment is first read") : null,
+        };
     }
 
     private Response? RespondToCopy(string folder)
