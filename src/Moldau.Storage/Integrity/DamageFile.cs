@@ -35,7 +35,7 @@ internal static class DamageFile
         string? lines = TextChecksum.Unseal(log.Partition.ToString(), text);
         bool isDamaged = text is not null && lines is null;
         if (lines is null && names.Contains(Copy))
-            lines = Stored(log, Copy);
+            lines = FileHealing.ReadSealed(log, Copy);
         exists = text is not null || names.Contains(Copy);
         if (isDamaged)
         {
@@ -64,7 +64,7 @@ internal static class DamageFile
             return;
         lock (log.Gate)
         {
-            if (log.Damage.StopsCleaning && Array.Find([Name, Copy], name => Stored(log, name) is null) is { } damaged)
+            if (log.Damage.StopsCleaning && Array.Find([Name, Copy], name => FileHealing.ReadSealed(log, name) is null) is { } damaged)
                 FileHealing.Run(
                     log,
                     Path.Join(log.Folder, damaged),
@@ -103,9 +103,6 @@ internal static class DamageFile
             return false;
         }
     }
-
-    private static string? Stored(LogState log, string name) =>
-        TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, Path.Join(log.Folder, name)));
 
     private static string Line(string kind, long from, long to) => string.Create(CultureInfo.InvariantCulture, $"{kind} {from} {to}\n");
 }

@@ -53,6 +53,10 @@ internal static class FileHealing
     public static string? ReadStoredText(IFileSystem files, string path) =>
         ReadStored(files, path, Limits.CheckpointBytesMax) is { } bytes ? System.Text.Encoding.UTF8.GetString(bytes) : null;
 
+    /// <summary>Returns the lines of a file in the folder of a log, without their checksum; null if it is absent or damaged.</summary>
+    public static string? ReadSealed(LogState log, string name) =>
+        TextChecksum.Unseal(log.Partition.ToString(), ReadStoredText(log.Files, Path.Join(log.Folder, name)));
+
     private static void Run(LogDirectory directory, TopicPartition partition, string path, string problem, string remedy, Action replace)
     {
         try

@@ -48,10 +48,8 @@ internal static class TopicIdCheck
         if (log.Flush.HasNewTopicId && log.End.Offset == 0)
             log.Files.FlushIfPresent(PathOf(log));
         string? text = FileHealing.ReadStoredText(log.Files, PathOf(log));
-        if (
-            CheckpointException.Catch(() => PartitionMetadataFile.Parse(PathOf(log), text), out string? problem) is var stored
-            && stored != id
-        )
+        Uuid? stored = CheckpointException.Catch(() => PartitionMetadataFile.Parse(PathOf(log), text), out string? problem);
+        if (stored != id)
             Heal(log, problem ?? ProblemOf(stored));
     }
 

@@ -58,16 +58,6 @@ internal static class Adoption
         return lost.Count > 0;
     }
 
-    /// <summary>Returns the offset after the last batch in a log file; its base offset if it has none.</summary>
-    public static long NextOffset(LogState log, string name, long offset)
-    {
-        using IFile file = log.Files.Open(Path.Join(log.Folder, name), FileOpen.Read);
-        var walk = new BatchWalker(file, 0, checked((int)file.Length), stackalloc byte[Limits.WalkWindowBytes]);
-        while (walk.MoveNext())
-            offset = walk.Header.LastOffset + 1;
-        return offset;
-    }
-
     /// <summary>Returns what a gap at the end of a segment is; null if it is compaction. Blocking.</summary>
     public static DamageKind? JudgeGap(LogState log, LogSegment segment, long from, long to) =>
         IsIndexed(segment, from, to) || WasEmptied(log, segment) ? DamageKind.Missing
@@ -188,6 +178,6 @@ internal static class Adoption
         // The entry may be damaged too, or compaction has left none. Before the first log file, no other segment can have the offsets.
         bool wasFirst = after == 0 && logs.Count > 0 && (offset < log.CleanedTo || log.Files.FileLength(segment.Times.File.Path) > 0);
         return (wasFirst ? next > log.LogStartOffset : IsIndexed(segment, Math.Max(offset, log.LogStartOffset), next))
-            && (after == 0 || NextOffset(log, SegmentNames.File(logs[after - 1], SegmentNames.Log), logs[after - 1]) <= offset);
+            && (after == 0 || ManifestCheck.ChecksumOf(log, logs[after - 1]).EndOffset <= offset);
     }
 }

@@ -1,9 +1,7 @@
 using Moldau.Protocol;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Manifests;
 
@@ -21,10 +19,9 @@ internal static class EarlierMarks
     public static bool HasName(string name) => name is Segments or Aborted || name.StartsWith(TopicIdPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns what the files record. After a crash, the list of segments may still have those that retention has removed.</summary>
-    public static Manifest Read(LogState log, IReadOnlyList<string> names, bool isClean)
+    public static Manifest Read(LogState log, IReadOnlyList<string> names, List<long> logs, bool isClean)
     {
         string[][] lines = Lines(Segments);
-        List<long> logs = SegmentNames.OffsetsIn(names, SegmentNames.Log);
         string[] epochs =
             lines is [.., ["epochs", .. var words]] && (isClean || Manifest.Number(words[0]) >= logs.FirstOrDefault()) ? words : ["0"];
         return new Manifest
@@ -43,12 +40,7 @@ internal static class EarlierMarks
             Aborted = string.Join(' ', Lines(Aborted).Select(static words => string.Join(':', words))),
         };
 
-        string[][] Lines(string name) =>
-            names.Contains(name)
-                ? Manifest.Lines(
-                    TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, Path.Join(log.Folder, name)))
-                )
-                : [];
+        string[][] Lines(string name) => names.Contains(name) ? Manifest.Lines(FileHealing.ReadSealed(log, name)) : [];
     }
 
     /// <summary>Removes those that describe segments, durably.</summary>

@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
@@ -15,12 +14,7 @@ internal static class ManifestCheck
     {
         IReadOnlyList<string> names = files.ListFiles(folder);
         EarlierMarks.RemoveLists(files, folder, names);
-        if (
-            ManifestFile.TopicIdIn(names) is { } id
-            && ManifestFile.PathOf(folder, id) is var path
-            && files.FileExists(path)
-            && files.FileLength(path) > 0
-        )
+        if (ManifestFile.TopicIdIn(names) is { } id && !ManifestFile.IsEmpty(files, ManifestFile.PathOf(folder, id)))
             ManifestFile.Clear(files, folder, id);
     }
 
@@ -29,14 +23,10 @@ internal static class ManifestCheck
     {
         log.TopicId = ManifestFile.TopicIdIn(names) ?? Uuid.Zero;
         Manifest recorded = log.Manifest.Load();
+        List<long> logs = SegmentNames.OffsetsIn(names, SegmentNames.Log);
         if (names.Any(EarlierMarks.HasName))
-            recorded = EarlierMarks.Read(log, names, isClean);
-        else if (
-            recorded.First > 0
-            && SegmentNames.OffsetsIn(names, SegmentNames.Log) is [var lowest, ..] logs
-            && lowest < recorded.First
-            && !logs.Contains(recorded.First)
-        )
+            recorded = EarlierMarks.Read(log, names, logs, isClean);
+        else if (recorded.First > 0 && logs is [var lowest, ..] && lowest < recorded.First && !logs.Contains(recorded.First))
             recorded = Outdated(log, $"the log begins at offset {lowest}, and has no segment {recorded.First}");
         else if (recorded.First >= 0)
         {
@@ -52,7 +42,7 @@ internal static class ManifestCheck
             if (cleanedTo > recorded.CleanedTo)
             {
                 log.CleanedTo = Math.Max(0, log.CleanedTo);
-                RecordedSegment[] suspects = [.. Suspects(log, recorded, SegmentNames.OffsetsIn(names, SegmentNames.Log), cleanedTo)];
+                RecordedSegment[] suspects = [.. Suspects(log, recorded, logs, cleanedTo)];
                 recorded = Outdated(log, $"the log was compacted to offset {cleanedTo} since") with { Segments = suspects };
             }
         }
@@ -162,6 +152,9 @@ internal static class ManifestCheck
         log.Flush.HasNewNames = log.Touched = true;
     }
 
+    /// <summary>Returns the checksum of the batches in the log file with a base offset.</summary>
+    public static SegmentChecksum ChecksumOf(LogState log, long offset) => SegmentChecksum.Read(log.Files, PathOf(log, offset), offset);
+
     private static Manifest Outdated(LogState log, string evidence)
     {
         LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, evidence);
@@ -189,16 +182,8 @@ internal static class ManifestCheck
         }
     }
 
-    private static bool IsUnchanged(LogState log, RecordedSegment segment)
-    {
-        if (!IsAsRecorded(log, segment))
-            return false;
-        using IFile file = log.Files.Open(PathOf(log, segment.BaseOffset), FileOpen.Read);
-        var checksum = new SegmentChecksum(segment.BaseOffset);
-        for (var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[RecordBatchLayout.HeaderBytes]); walk.MoveNext(); )
-            checksum = checksum.With(walk.Header);
-        return checksum == (segment.Checksum ?? checksum);
-    }
+    private static bool IsUnchanged(LogState log, RecordedSegment segment) =>
+        IsAsRecorded(log, segment) && (segment.Checksum is null || ChecksumOf(log, segment.BaseOffset) == segment.Checksum);
 
     // Not by FileHealing, which reads a whole file into memory.
     private static void RemoveMerged(LogState log, string path)

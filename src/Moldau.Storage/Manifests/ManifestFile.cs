@@ -27,11 +27,14 @@ internal static class ManifestFile
     public static void Create(IFileSystem files, string folder, Uuid topicId) =>
         files.Open(PathOf(folder, topicId), FileOpen.OpenOrCreate).Dispose();
 
+    /// <summary>Returns whether the file is empty or absent.</summary>
+    public static bool IsEmpty(IFileSystem files, string path) => !files.FileExists(path) || files.FileLength(path) == 0;
+
     /// <summary>Returns the lines of the file as the device has them: none if it is empty or absent, and null if it is damaged.</summary>
     public static string? Read(IFileSystem files, string folder, TopicPartition partition, Uuid topicId)
     {
         string path = PathOf(folder, topicId);
-        return !files.FileExists(path) || files.FileLength(path) == 0 || FileHealing.ReadStoredText(files, path) is not { } content
+        return IsEmpty(files, path) || FileHealing.ReadStoredText(files, path) is not { } content
             ? ""
             : TextChecksum.Unseal($"{partition} {topicId}", content);
     }

@@ -1,5 +1,7 @@
 using System.Numerics;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Manifests;
 
@@ -11,6 +13,17 @@ namespace Moldau.Storage.Manifests;
 /// <param name="Crc">The checksum.</param>
 internal readonly record struct SegmentChecksum(long EndOffset, uint Crc = 0)
 {
+    /// <summary>Returns the checksum of the complete batches in a log file, which are not validated. Blocking.</summary>
+    public static SegmentChecksum Read(IFileSystem files, string path, long baseOffset)
+    {
+        using IFile file = files.Open(path, FileOpen.Read);
+        var checksum = new SegmentChecksum(baseOffset);
+        var walk = new BatchWalker(file, 0, checked((int)file.Length), stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
+            checksum = checksum.With(walk.Header);
+        return checksum;
+    }
+
     /// <summary>Returns the checksum with one more batch.</summary>
     public SegmentChecksum With(in RecordBatchHeader batch)
     {

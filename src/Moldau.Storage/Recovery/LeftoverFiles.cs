@@ -102,10 +102,10 @@ internal static class LeftoverFiles
             end = long.MinValue;
         foreach (long offset in SegmentNames.OffsetsIn(swaps, SegmentNames.Log + SegmentNames.Swap))
         {
-            string name = SegmentNames.File(offset, SegmentNames.Log + SegmentNames.Swap);
+            string path = SegmentNames.PathIn(log.Folder, offset, SegmentNames.Log + SegmentNames.Swap);
             first = Math.Min(first, offset);
             // At least one offset, even for an empty segment, so that the files of the old ones are deleted.
-            end = Math.Max(end, Math.Max(Adoption.NextOffset(log, name, offset), offset + 1));
+            end = Math.Max(end, Math.Max(SegmentChecksum.Read(log.Files, path, offset).EndOffset, offset + 1));
         }
 
         return (first, end);
