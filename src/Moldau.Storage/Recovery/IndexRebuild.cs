@@ -154,7 +154,17 @@ internal static class IndexRebuild
         bool isToBlame = damage is not null && segment.Damage.Length == 0 && Array.IndexOf(log.Segments, segment) >= 0;
         if (isToBlame)
             Quarantine(log, segment);
-        Replace(log, segment);
+        // Appends to the active segment would be missing in the new indexes.
+        if (segment == log.Active)
+        {
+            lock (log.Gate)
+                BuildAndSwap(log, segment);
+        }
+        else
+        {
+            BuildAndSwap(log, segment);
+        }
+
         if (isToBlame)
             log.Directory.Report(new DamagedFile(damage!.Path, damage.Problem, true, Remedy));
     }
@@ -165,19 +175,21 @@ internal static class IndexRebuild
 
     private static Lock GateOf(LogState log) => log.Gate.IsHeldByCurrentThread ? log.Gate : log.IndexGate;
 
-    private static void Replace(LogState log, LogSegment segment)
+    private static void BuildAndSwap(LogState log, LogSegment segment)
     {
-        if (segment == log.Active)
-        {
-            lock (log.Gate)
-                Replace(log, segment, Build(log, segment), log.Truncations);
-            return;
-        }
-
         int truncations = log.Truncations;
         LogSegment? built = Build(log, segment);
         lock (log.Gate)
-            Replace(log, segment, built, truncations);
+        {
+            if (log.Truncations == truncations && Array.IndexOf(log.Segments, segment) >= 0)
+            {
+                segment.ReplaceIndexes(built);
+                // A clean stop has to add the last entry of the active segment's time index.
+                log.Touched = true;
+            }
+            else if (built is not null)
+                Discard(log, built);
+        }
     }
 
     // Builds the indexes with temporary names, which the next start would delete. Returns null if the log is damaged and the existing index
@@ -204,18 +216,6 @@ internal static class IndexRebuild
             if (!isUsable)
                 Discard(log, built);
         }
-    }
-
-    private static void Replace(LogState log, LogSegment segment, LogSegment? built, int truncations)
-    {
-        if (log.Truncations == truncations && Array.IndexOf(log.Segments, segment) >= 0)
-        {
-            segment.ReplaceIndexes(built);
-            // A clean stop has to add the last entry of the active segment's time index.
-            log.Touched = true;
-        }
-        else if (built is not null)
-            Discard(log, built);
     }
 
     private static void Discard(LogState log, LogSegment built)
