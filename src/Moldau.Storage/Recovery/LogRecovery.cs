@@ -23,11 +23,11 @@ internal static class LogRecovery
         long trusted = log.Config.IsTiered ? Math.Max(recoveryPoint, segments[0].BaseOffset) : recoveryPoint;
         StraySnapshots.Delete(log, offset => offset > trusted);
         RecoveryStart start = RecoveryStart.Find(log, segments[first], recoveryPoint);
-        long replayed = ProducerReplay.LoadSnapshot(log, log.Producers, Math.Max(recoveryPoint, start.Offset), nowMs);
+        ProducerReplay.LoadSnapshot(log, log.Producers, Math.Max(recoveryPoint, start.Offset), nowMs);
         long indexed = Adoption.IndexedEnd(segments[first]);
         PrepareIndexes(log, segments[first], start);
-        if (replayed < start.Offset)
-            ProducerReplay.ReplayTo(log, log.Producers, replayed, start.Offset);
+        if (log.Producers.EndOffset < start.Offset)
+            ProducerReplay.ReplayTo(log, log.Producers, start.Offset);
 
         var recovery = new SegmentRecovery(log, checkpoints, start.Offset);
         int last = first;

@@ -22,18 +22,17 @@ internal static class ProducerReplay
     public static ProducerStateTable StateAt(LogState log, long offset, long nowMs)
     {
         var producers = new ProducerStateTable();
-        long known;
         lock (log.Gate)
-            known = LoadSnapshot(log, producers, offset, nowMs);
-        ReplayTo(log, producers, known, offset);
+            LoadSnapshot(log, producers, offset, nowMs);
+        ReplayTo(log, producers, offset);
         return producers;
     }
 
     /// <summary>
     /// Loads the latest snapshot at or below an offset, and not before the first segment: also one at the log start, whose open transactions
-    /// the markers after it abort. Damaged snapshots are deleted. Returns the offset from which batches have to be applied.
+    /// the markers after it abort. Damaged snapshots are deleted. Without a snapshot, the state ends at the local start.
     /// </summary>
-    public static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
+    public static void LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
         into.Clear(log.LocalStartOffset);
         for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
@@ -51,18 +50,15 @@ internal static class ProducerReplay
             }
 
             into.EndOffset = offset;
-            return offset;
+            return;
         }
-
-        return log.LocalStartOffset;
     }
 
-    /// <summary>Applies the batches of a range of offsets to a producer state.</summary>
-    public static void ReplayTo(LogState log, ProducerStateTable producers, long from, long to)
+    /// <summary>Applies the batches from the end of a producer state up to an offset.</summary>
+    public static void ReplayTo(LogState log, ProducerStateTable producers, long to)
     {
-        producers.EndOffset = Math.Max(producers.EndOffset, from);
         LogSegment[] segments = log.Segments;
-        for (int i = LogState.Floor(segments, from); i < segments.Length && segments[i].BaseOffset < to; i++)
+        for (int i = LogState.Floor(segments, producers.EndOffset); i < segments.Length && segments[i].BaseOffset < to; i++)
             Replay(log, producers, segments[i], to, aborted: null);
 
         producers.EndOffset = to;

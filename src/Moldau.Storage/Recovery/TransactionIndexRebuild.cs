@@ -57,19 +57,16 @@ internal sealed class TransactionIndexRebuild(LogState log)
 
     private void ReplayTo(long offset)
     {
-        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0 && log.Recovery.Snapshots[i] > producers.EndOffset; i--)
+        foreach (long at in log.Recovery.Snapshots.Where(each => each > producers.EndOffset && each <= offset).Reverse())
         {
-            if (log.Recovery.Snapshots[i] > offset)
+            if (ProducerSnapshotFile.Read(log.Files, log.Recovery.SnapshotPath(at)) is not { } snapshot)
                 continue;
-            string path = log.Recovery.SnapshotPath(log.Recovery.Snapshots[i]);
-            if (ProducerSnapshotFile.Read(log.Files, path) is not { } snapshot)
-                continue;
-            producers = new ProducerStateTable { EndOffset = log.Recovery.Snapshots[i] };
+            producers = new ProducerStateTable { EndOffset = at };
             snapshot.ForEach(producers.Load);
             break;
         }
 
-        ProducerReplay.ReplayTo(log, producers, producers.EndOffset, offset);
+        ProducerReplay.ReplayTo(log, producers, offset);
     }
 
     private AbortedTransaction[] AbortedIn(LogSegment segment, long end)
