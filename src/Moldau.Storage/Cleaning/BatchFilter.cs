@@ -1,35 +1,39 @@
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Cleaning;
 
-/// <summary>Contains the state of a cleaning that decides which records are kept.</summary>
-internal sealed record CleaningRules
+/// <summary>
+/// Filters batches: a batch is copied, written again with fewer records, written without records, or dropped. Offsets, producer fields,
+/// epoch and codec are preserved.
+/// The first cleaning that finds a tombstone, or the marker of a transaction without records, writes the time from which it may be dropped
+/// into its batch (KIP-534).
+/// </summary>
+/// <param name="log">The log.</param>
+/// <param name="latest">The last offset of each key in the dirty part.</param>
+/// <param name="end">
+/// The first offset that is not cleaned. The batch before it is kept, if necessary without records, so that the log does not end earlier.
+/// </param>
+/// <param name="nowMs">The time of the cleaning.</param>
+internal sealed class BatchFilter(LogState log, KeyOffsets latest, long end, long nowMs) : IDisposable
 {
-    /// <summary>Gets the last offset of each key in the dirty part.</summary>
-    public required KeyOffsets Latest { get; init; }
+    // The delete horizon for tombstones that are cleaned for the first time.
+    private readonly long newHorizonMs = nowMs + Math.Min(log.Config.DeleteRetentionMs, long.MaxValue - nowMs);
+
+    // The coordinator has to know of the batches that stand for lost records.
+    private readonly bool keepsGaps = log.Partition.Topic == WellKnown.TransactionState;
+    private readonly PooledBuffer decompressed = new();
+    private readonly List<bool> kept = [];
+    private readonly RecordBatchBuilder builder = new(new RecordBatchOptions());
 
     /// <summary>Gets the transactions of the batches read so far.</summary>
-    public required CleanedTransactions Transactions { get; init; }
-
-    /// <summary>
-    /// Gets the first offset that is not cleaned. The batch before it is kept, if necessary without records, so that the log does not end
-    /// earlier.
-    /// </summary>
-    public required long End { get; init; }
-
-    /// <summary>Gets the time of the cleaning.</summary>
-    public required long NowMs { get; init; }
-
-    /// <summary>Gets <c>delete.retention.ms</c>.</summary>
-    public required long DeleteRetentionMs { get; init; }
-
-    /// <summary>Gets whether the batches that stand for lost records are kept, because a coordinator has to know of them.</summary>
-    public bool KeepsGaps { get; init; }
+    public CleanedTransactions Transactions { get; } = new();
 
     /// <summary>Gets or sets the last batches of producers, which are kept, if necessary without records.</summary>
     public LastBatches Producers { get; set; } = LastBatches.None;
@@ -41,22 +45,6 @@ internal sealed record CleaningRules
 
     /// <summary>Gets or sets whether tombstones and markers are kept in the current group, because a replica may lack them.</summary>
     public bool HasReplicaOutOfSync { get; set; }
-
-    /// <summary>Gets the delete horizon for tombstones that are cleaned for the first time.</summary>
-    public long NewHorizonMs => DeleteRetentionMs > long.MaxValue - NowMs ? long.MaxValue : NowMs + DeleteRetentionMs;
-}
-
-/// <summary>
-/// Filters batches: a batch is copied, written again with fewer records, written without records, or dropped. Offsets, producer fields,
-/// epoch and codec are preserved.
-/// The first cleaning that finds a tombstone, or the marker of a transaction without records, writes the time from which it may be dropped
-/// into its batch (KIP-534).
-/// </summary>
-internal sealed class BatchFilter(CleaningRules rules) : IDisposable
-{
-    private readonly PooledBuffer decompressed = new();
-    private readonly List<bool> kept = [];
-    private readonly RecordBatchBuilder builder = new(new RecordBatchOptions());
 
     public long RecordsRead { get; private set; }
 
@@ -81,9 +69,9 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
     {
         RecordBatch.EnsureValid(batch.Span);
         var header = new RecordBatchHeader(batch.Span);
-        bool discardable = header.IsControl ? rules.Transactions.IsObsoleteMarker(header, batch) : rules.Transactions.IsAborted(header);
+        bool discardable = header.IsControl ? Transactions.IsObsoleteMarker(header, batch) : Transactions.IsAborted(header);
         bool discarded = discardable && (!header.IsControl || (HorizonPassed(header) && !KeepForReplicas(header)));
-        bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header) || (rules.KeepsGaps && GapBatch.Is(header));
+        bool keepsEmpty = header.LastOffset + 1 == end || Producers.Has(header) || (keepsGaps && GapBatch.Is(header));
         if (discarded && !keepsEmpty)
             return;
         bool tombstones = false;
@@ -100,7 +88,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
         if ((count == kept.Count && !setsHorizon) || header.IsLegacy)
             output.Write(batch.Span);
         else
-            Rewrite(header, batch, setsHorizon ? rules.NewHorizonMs : header.DeleteHorizonMs, output);
+            Rewrite(header, batch, setsHorizon ? newHorizonMs : header.DeleteHorizonMs, output);
     }
 
     /// <summary>Returns the buffers to their pool. The filter can be used again.</summary>
@@ -133,7 +121,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
     private bool ShouldKeep(in RecordBatchHeader header, in Record record)
     {
         // Newer records of the key may exist above the offsets in the map.
-        if (record.Offset > rules.Latest.LatestOffset)
+        if (record.Offset > latest.LatestOffset)
             return true;
         if (!record.Key.HasValue)
         {
@@ -141,23 +129,23 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
             return false;
         }
 
-        if (record.Offset < rules.Latest.Find(record.Key.Span))
+        if (record.Offset < latest.Find(record.Key.Span))
             return false;
         if (record.Value.HasValue)
             return true;
-        bool isExpired = header.IsLegacy ? !rules.KeepsLegacyTombstones : HorizonPassed(header);
+        bool isExpired = header.IsLegacy ? !KeepsLegacyTombstones : HorizonPassed(header);
         return !isExpired || KeepForReplicas(header);
     }
 
     private bool KeepForReplicas(in RecordBatchHeader header)
     {
-        if (!rules.HasReplicaOutOfSync || header.Count == 0)
+        if (!HasReplicaOutOfSync || header.Count == 0)
             return false;
         KeptForReplicas++;
         return true;
     }
 
-    private bool HorizonPassed(in RecordBatchHeader header) => header.DeleteHorizonMs <= rules.NowMs;
+    private bool HorizonPassed(in RecordBatchHeader header) => header.DeleteHorizonMs <= nowMs;
 
     private void Rewrite(in RecordBatchHeader header, ReadOnlyMemory<byte> batch, long? horizonMs, PooledBuffer output)
     {

@@ -27,4 +27,7 @@ internal sealed record CleanerWorker(IScheduler Scheduler, KeyOffsets Keys, int 
 
     /// <summary>Runs blocking work on the threads of the cleaner.</summary>
     public Task RunBlocking(Action work) => Scheduler.RunBlockingOn("cleaner", work);
+
+    /// <summary>As <see cref="RunBlocking"/>, for work with a result.</summary>
+    public Task<T> Compute<T>(Func<T> work) => Scheduler.ComputeOn("cleaner", work);
 }

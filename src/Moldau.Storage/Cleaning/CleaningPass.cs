@@ -13,16 +13,15 @@ namespace Moldau.Storage.Cleaning;
 /// records. It works in steps whose size the I/O scheduler sets, so that flushes can run in between, and pauses between them as
 /// the I/O budget requires. The log is locked only while segments are swapped.
 /// </summary>
-internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker, Func<bool> hasReplicaOutOfSync)
+internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker, long nowMs, Func<bool> hasReplicaOutOfSync)
 {
     private readonly LogSegment[] segments = log.Segments;
-    private readonly long now = log.Directory.NowMs;
+    private readonly BatchFilter filter = new(log, worker.Keys, section.FirstUncleanable, nowMs);
     private long bytesRead,
         bytesWritten,
         legacyHorizonMs;
     private SegmentSwap? swap;
     private bool fitsWhole = true;
-    private BatchFilter? filtered;
 
     /// <summary>Cleans the log. Returns the next dirty offset.</summary>
     /// <exception cref="CleaningAbandonedException">The log changed or is no longer compacted, a resource is missing, or the cleaner
@@ -40,18 +39,8 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 SegmentSwap.RaiseRecoveryPoint(log, section.FirstUncleanable);
                 legacyHorizonMs = LegacyHorizonMs();
             });
-            var rules = new CleaningRules
-            {
-                Latest = worker.Keys,
-                Transactions = new CleanedTransactions(),
-                End = section.FirstUncleanable,
-                KeepsGaps = log.Partition.Topic == WellKnown.TransactionState,
-                NowMs = now,
-                DeleteRetentionMs = log.Config.DeleteRetentionMs,
-            };
-            using BatchFilter filter = filtered = new BatchFilter(rules);
             foreach (LogSegment[] group in SegmentGroups.Of(covered, log.Config, section.FirstUncleanable))
-                await CleanGroupAsync(group, rules, filter);
+                await CleanGroupAsync(group);
             return end;
         }
         catch (IOException failure) when (IsOutdated(failure) || IsShortage(failure))
@@ -60,12 +49,16 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             // unchanged until space or descriptors are available.
             throw new CleaningAbandonedException(log.Partition);
         }
+        finally
+        {
+            filter.Dispose();
+        }
     }
 
     /// <summary>Logs a cleaning that has ended at an offset. Returns the number of tombstones and markers kept for replicas.</summary>
     public long Report(long end)
     {
-        (ILogger logger, BatchFilter filter) = (log.Directory.Logger, filtered!);
+        ILogger logger = log.Directory.Logger;
         LogMessages.Cleaned(
             logger,
             log.Partition,
@@ -127,7 +120,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         await StepsAsync(scan.Step);
     }
 
-    private async Task CleanGroupAsync(LogSegment[] group, CleaningRules rules, BatchFilter filter)
+    private async Task CleanGroupAsync(LogSegment[] group)
     {
         CleanedGroup? target = null;
         bool swapped = false;
@@ -136,18 +129,18 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             await worker.RunBlocking(() =>
             {
                 fitsWhole = Space.HasRoomFor(group.Sum(static segment => (long)segment.Size), SpaceUse.OwnTopics);
-                target = new CleanedGroup(log, group[0].BaseOffset, worker.Room, now);
+                target = new CleanedGroup(log, group[0].BaseOffset, worker.Room, nowMs);
             });
-            rules.Transactions.Kept = target!.Keep;
-            rules.Producers = LastBatches.Of(log);
-            rules.HasReplicaOutOfSync = hasReplicaOutOfSync();
+            filter.Transactions.Kept = target!.Keep;
+            filter.Producers = LastBatches.Of(log);
+            filter.HasReplicaOutOfSync = hasReplicaOutOfSync();
             foreach (LogSegment segment in group)
-                await CleanInto(target, segment, rules, filter);
+                await CleanInto(target, segment);
             await worker.RunBlocking(() =>
             {
                 target.Finish(group[^1]);
                 // A new replica may have copied a value that is removed here together with its tombstone.
-                if (!log.Config.Compact || log.Damage.StopsCleaning || (!rules.HasReplicaOutOfSync && hasReplicaOutOfSync()))
+                if (!log.Config.Compact || log.Damage.StopsCleaning || (!filter.HasReplicaOutOfSync && hasReplicaOutOfSync()))
                     throw new CleaningAbandonedException(log.Partition);
                 swap = new SegmentSwap(log, group, target.Segments, section.Truncations);
                 swap.Run();
@@ -176,27 +169,18 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
 
     private bool IsShortage(Exception failure) => swap is not { IsCommitted: true } && log.Directory.StaysOnlineAfter(failure);
 
-    private async Task CleanInto(CleanedGroup target, LogSegment segment, CleaningRules rules, BatchFilter filter)
+    private async Task CleanInto(CleanedGroup target, LogSegment segment)
     {
-        SegmentBatches? batches = null;
-        try
+        using SegmentBatches batches = await worker.Compute(() =>
         {
-            await worker.RunBlocking(() =>
-            {
-                int at = Array.IndexOf(segments, segment);
-                rules.Transactions.AddAborted(LogReader.AbortedIn(segments, at));
-                rules.KeepsLegacyTombstones = log.Files.LastModified(segment.Log.Path).ToUnixTimeMilliseconds() > legacyHorizonMs;
-                batches = new SegmentBatches(log, segment, worker.BufferBytes);
-            });
-            await StepsAsync((int bytesMax, ref long bytes) => Copy(batches!, target, filter, bytesMax, ref bytes));
-        }
-        finally
-        {
-            batches?.Dispose();
-        }
+            filter.Transactions.AddAborted(LogReader.AbortedIn(segments, Array.IndexOf(segments, segment)));
+            filter.KeepsLegacyTombstones = SegmentAge.WrittenMs(log, segment) > legacyHorizonMs;
+            return new SegmentBatches(log, segment, worker.BufferBytes);
+        });
+        await StepsAsync((int bytesMax, ref long bytes) => Copy(batches, target, bytesMax, ref bytes));
     }
 
-    private bool Copy(SegmentBatches batches, CleanedGroup target, BatchFilter filter, int bytesMax, ref long bytes)
+    private bool Copy(SegmentBatches batches, CleanedGroup target, int bytesMax, ref long bytes)
     {
         bool more = true;
         try
@@ -249,7 +233,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             bytesRead += bytes;
             long wait = worker.Budget.Spend(bytes, log.Directory.UptimeMs);
             if (wait > 0)
-                await worker.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(Math.Min(wait, Limits.HousekeepingSleepMs)), worker.Stopping);
+                await worker.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(wait), worker.Stopping);
         }
     }
 
@@ -257,6 +241,6 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
     private long LegacyHorizonMs()
     {
         LogSegment? lastClean = Array.FindLast(segments, segment => segment.BaseOffset < section.FirstDirty);
-        return lastClean is null ? 0 : log.Files.LastModified(lastClean.Log.Path).ToUnixTimeMilliseconds() - log.Config.DeleteRetentionMs;
+        return lastClean is null ? 0 : SegmentAge.WrittenMs(log, lastClean) - log.Config.DeleteRetentionMs;
     }
 }

@@ -77,8 +77,7 @@ internal sealed class KeyScan(LogState log, LogSegment[] segments, DirtySection 
         batches!.Dispose();
         batches = null;
         index++;
-        long next = index < segments.Length ? Math.Min(segments[index].BaseOffset, section.FirstUncleanable) : section.FirstUncleanable;
-        map.ExtendTo(next - 1);
+        map.ExtendTo(Math.Min(segments[index].BaseOffset, section.FirstUncleanable) - 1);
     }
 
     private bool Take(ReadOnlyMemory<byte> batch)

@@ -1,7 +1,5 @@
-using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
@@ -70,16 +68,13 @@ internal sealed class LogCleaner(LogStore store)
     /// <summary>Cleans the due log with the highest dirty ratio. Returns false if none is due or the cleaning was abandoned.</summary>
     internal async Task<bool> CleanOneAsync(CleanerWorker worker)
     {
-        if (!dirty.MayHaveWork())
+        if (!dirty.MayHaveWork() || await worker.Compute(() => dirty.Take(store.NowMs)) is not { } work)
             return false;
-        (PartitionLog Log, LogState State, DirtySection Section)? found = null;
-        await worker.RunBlocking(() => found = dirty.Take(store.NowMs));
-        return found is { } work && await CleanAsync(work.Log, work.State, work.Section, worker);
+        return await CleanAsync(work.Log, work.State, work.Section, worker);
     }
 
     /// <summary>Returns whether a failure concerns only the files of one log.</summary>
-    internal static bool IsDamage(IOException failure) =>
-        failure is DamagedRangeException or RecordFormatException or IndexException or FileNotFoundException or EndOfStreamException;
+    internal static bool IsDamage(IOException failure) => failure is DamagedRangeException || SegmentRead.IsMisfit(failure);
 
     private void StartWorkers()
     {
@@ -115,7 +110,7 @@ internal sealed class LogCleaner(LogStore store)
     {
         try
         {
-            var pass = new CleaningPass(state, section, worker, () => log.HasReplicaOutOfSync);
+            var pass = new CleaningPass(state, section, worker, store.NowMs, () => log.HasReplicaOutOfSync);
             long end = await pass.RunAsync();
             await worker.RunBlocking(() => SaveProgress(state, end, section.Truncations));
             log.KeptForReplicas = pass.Report(end);
