@@ -49,8 +49,8 @@ internal sealed class Journal
     /// <summary>Gets the loop that adds and erases files.</summary>
     public JournalGrowth Growth { get; }
 
-    /// <summary>Gets or sets how the marks of the journal begin that this start has replayed and deleted; null if there was none.</summary>
-    public string? ReplayedMarks { get; set; }
+    /// <summary>Gets or sets the id of the journal that this start has replayed and deleted; null if there was none.</summary>
+    public long? ReplayedId { get; set; }
 
     /// <summary>Gets whether this thread is changing the journal.</summary>
     public bool IsHeldByThisThread => writeGate.IsHeldByCurrentThread || logsGate.IsHeldByCurrentThread;

@@ -67,12 +67,9 @@ internal sealed class JournalMark
     /// a mark, is rewritten or is closed: deleting one in each folder would take as long as the rest of their recovery.
     /// </summary>
     public string? KeepIfVoid(LogState log, IReadOnlyList<string> names) =>
-        leftover = log.Directory.Journal.ReplayedMarks is { } prefix
-            ? names.FirstOrDefault(name => HasName(name) && name.StartsWith(prefix, StringComparison.Ordinal))
+        leftover = log.Directory.Journal.ReplayedId is { } id
+            ? names.FirstOrDefault(name => HasName(name) && name.StartsWith(SegmentNames.File(id, "."), StringComparison.Ordinal))
             : null;
-
-    /// <summary>Returns how the names of the marks of a journal begin.</summary>
-    public static string PrefixOf(long journalId) => SegmentNames.File(journalId, ".");
 
     /// <summary>Has the next flush in place create the mark, unless it exists. Takes no lock.</summary>
     public void Want()

@@ -1,3 +1,4 @@
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Scheduling;
 
@@ -7,13 +8,12 @@ namespace Moldau.Storage.Journaling;
 /// Flushes the logs of the ring in place, and then frees its full files. No append waits for this, so that it has the share of background
 /// work, unless it falls behind. Thread-safe.
 /// </summary>
-internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
+internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) : BackgroundLoop(directory.Scheduler, "journal-release")
 {
     // The part of a release that is done when the pages of its logs are written.
     private const double WrittenShare = 0.8;
 
-    private readonly CancellationTokenSource closing = new();
-    private volatile Task running = Task.CompletedTask;
+    private (JournalFile[] Files, LogState[] Logs) due;
     private volatile bool isRunning;
     private double done;
     private long beganMs;
@@ -33,31 +33,24 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
     /// <summary>Gets whether the release is behind, or would keep records in the ring for too long.</summary>
     public bool IsUrgent => IsBehind || (isRunning && directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2);
 
-    private bool GoesOn => !closing.IsCancellationRequested && !directory.IsOffline;
+    private bool GoesOn => !IsStopped && !directory.IsOffline;
 
     private IoShare Share => directory.Io.ShareOf(IoClass.Release);
 
     /// <summary>Begins to release files, in which only these logs have entries. The previous release has ended.</summary>
     public void Start(JournalFile[] files, LogState[] logs)
     {
-        (done, beganMs) = (0, directory.UptimeMs);
+        (due, done, beganMs) = ((files, logs), 0, directory.UptimeMs);
         isRunning = true;
-        Task started = directory.Scheduler.Start("journal-release", () => RunAsync(files, logs));
-        if (!started.IsCompleted)
-            running = started;
-    }
-
-    /// <summary>Stops after the flushes in progress. Called when no more rounds and checkpoints run.</summary>
-    public Task StopAsync()
-    {
-        closing.Cancel();
-        return running;
+        Wake();
     }
 
     // Each commit of the file system writes the inodes of all logs that have got records since the last one. So the pages of all logs are
     // written before the first flush, and the flushes leave out later records. The whole release then needs only a few commits.
-    private async Task RunAsync(JournalFile[] files, LogState[] logs)
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
+        (JournalFile[] files, LogState[] logs) = due;
+        due = default;
         Dictionary<LogState, LogPrefix> prefixes = [];
         await RunBlocking(() => prefixes = logs.ToDictionary(static log => log, LogPrefix.Of));
         await InGroupsAsync(
@@ -84,6 +77,7 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
             );
         await RepeatAsync(() => RunBlocking(End));
         directory.JournalRounds.Resume();
+        return NextTurn.WhenWoken;
     }
 
     private void End()
@@ -137,7 +131,7 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring)
             {
                 // On a volume that has filled up, the logs that wait for the ring are flushed in place.
                 directory.JournalRounds.Resume();
-                await directory.PauseAfterShortageAsync(closing.Token);
+                await directory.PauseAfterShortageAsync(Stopping);
             }
         }
     }

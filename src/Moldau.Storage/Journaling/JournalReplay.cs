@@ -77,7 +77,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         foreach (string path in content.Paths)
             directory.Files.FlushIfPresent(path);
         JournalNames.Delete(directory.Files, directory.Path, content.Paths);
-        directory.Journal.ReplayedMarks = content.JournalId is { } id ? JournalMark.PrefixOf(id) : null;
+        directory.Journal.ReplayedId = content.JournalId;
         LogMessages.JournalReplayed(directory.Logger, directory.Path, restore.Replayed, restore.MissingBytes);
     }
 

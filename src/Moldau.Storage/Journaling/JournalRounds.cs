@@ -16,6 +16,7 @@ internal sealed class JournalRounds
     private readonly Action commit,
         pause;
     private readonly Func<Task> drain;
+    private readonly WarningLimiter fullMessages;
     private readonly Lock gate = new();
     private readonly List<FlushTicket> round = [];
 
@@ -24,8 +25,7 @@ internal sealed class JournalRounds
     private Task running = Task.CompletedTask;
     private TimeSpan roundBegan,
         wait;
-    private long begunAt,
-        fullLoggedMs = long.MinValue;
+    private long begunAt;
     private int frameBytes;
     private bool isRunning,
         isResumed,
@@ -42,6 +42,7 @@ internal sealed class JournalRounds
         // Not a timer, which fires up to 4 ms late.
         pause = directory.Scheduler.Guard(() => directory.Scheduler.Pause(wait));
         drain = DrainAsync;
+        fullMessages = new WarningLimiter(directory.Scheduler.Time, TimeSpan.FromMilliseconds(Limits.ShortageMessageMs));
     }
 
     /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>
@@ -210,9 +211,7 @@ internal sealed class JournalRounds
         if (Interlocked.Exchange(ref isHeld, value) == value)
             return;
         directory.Io.CountAwaited(value ? 1 : -1);
-        if (!value || !directory.Journal.Release.IsBehind || directory.UptimeMs < fullLoggedMs + Limits.ShortageMessageMs)
-            return;
-        fullLoggedMs = directory.UptimeMs;
-        LogMessages.JournalFull(directory.Logger, directory.Path);
+        if (value && directory.Journal.Release.IsBehind && fullMessages.ShouldLog(out _))
+            LogMessages.JournalFull(directory.Logger, directory.Path);
     }
 }
