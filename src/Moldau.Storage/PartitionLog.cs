@@ -221,7 +221,7 @@ public sealed class PartitionLog
     /// <param name="mayWait">Whether the read may wait for the disk, and rebuild a damaged index. Otherwise the result tells that this is
     /// needed.</param>
     public LogReadResult Read(Offset from, int bytesMax, Offset upperBound, bool atLeastOneBatch, bool mayWait = true) =>
-        GuardedReads.Read(this, from, bytesMax, upperBound, atLeastOneBatch, mayWait);
+        GuardedReads.Read(this, new SegmentRead(from, bytesMax, upperBound, atLeastOneBatch, mayWait));
 
     /// <summary>Has the next reads of the segments between two offsets validated, even if this run has written the batches.</summary>
     public void Distrust(Offset from, Offset before)
@@ -259,12 +259,7 @@ public sealed class PartitionLog
         if (read.SizeInBytes == 0)
             return [];
         LogReadResult copy = read;
-        return GuardedReads.Run<IReadOnlyList<AbortedTransaction>?>(
-            this,
-            state => LogReader.Aborted(state, from, before, copy, mayWait),
-            [],
-            out error
-        );
+        return GuardedReads.Run(this, state => LogReader.Aborted(state, from, before, copy, mayWait), [], out error);
     }
 
     /// <summary>Gets the start offset, without a timestamp (ListOffsets -2).</summary>

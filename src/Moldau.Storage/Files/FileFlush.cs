@@ -6,18 +6,14 @@ internal static class FileFlush
     /// <summary>Flushes a file if it exists. Blocking.</summary>
     public static void FlushIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file => file.Flush());
 
-    /// <summary>Writes the dirty pages of a small file to the device if it exists, so that its flush only needs a commit. Blocking.</summary>
-    public static void WriteBackIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file =>
+    /// <summary>
+    /// Writes the dirty pages of a small file to the device if it exists, so that its flush only needs a commit. Blocking. Without
+    /// <paramref name="waits"/> the writes are only begun, and the flush waits for them.
+    /// </summary>
+    public static void WriteBackIfPresent(this IFileSystem files, string path, bool waits) => IfPresent(files, path, file =>
         {
-            if ((int)file.Length is > 0 and var bytes && file.TryWriteBack(0, bytes, waits: false))
+            if ((int)file.Length is > 0 and var bytes && file.TryWriteBack(0, bytes, waits: false) && waits)
                 file.TryWriteBack(0, bytes, waits: true);
-        });
-
-    /// <summary>As <see cref="WriteBackIfPresent"/>, but leaves it to the flush of the file to wait for the writes.</summary>
-    public static void BeginWriteBackIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file =>
-        {
-            if ((int)file.Length is > 0 and var bytes)
-                file.TryWriteBack(0, bytes, waits: false);
         });
 
     private static void IfPresent(IFileSystem files, string path, Action<IFile> work)

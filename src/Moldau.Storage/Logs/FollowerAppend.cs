@@ -14,11 +14,9 @@ internal static class FollowerAppend
         ReadOnlyMemory<byte> batches,
         in ReplicatedRecords found,
         int leaderEpoch,
-        WriteMode? mode,
-        out bool rolled
+        WriteMode? mode
     )
     {
-        rolled = false;
         TransactionMarker?[] markers = Markers(batches);
         lock (log.Gate)
         {
@@ -36,7 +34,7 @@ internal static class FollowerAppend
                 if (found.FirstOffset < log.End.Offset)
                     throw new UnexpectedAppendOffsetException(log.Partition, found.FirstOffset, log.End.Offset);
                 var shape = new AppendShape(found.FirstOffset, found.LastOffset, found.MaxTimestampMs);
-                rolled = LogAppend.Write(log, batches.Span, shape, markers, log.Directory.NowMs);
+                LogAppend.Write(log, batches.Span, shape, markers, log.Directory.NowMs);
             }
 
             return new AppendResult

@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Directories;
+using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
 
@@ -23,7 +24,7 @@ internal static class GuardedAppends
         if (failure is not null)
             return AppendResult.Fail(failure, log.LogStartOffset);
         AppendResult result;
-        bool rolled;
+        LogSegment activeBefore = log.State.Active;
         using (batch)
         {
             try
@@ -31,7 +32,7 @@ internal static class GuardedAppends
                 FirstAppend.Prepare(log.State);
                 LogState used;
                 // If the log was moved meanwhile its old state is closed, and the batch goes to the new one.
-                do result = LeaderAppend.Append(used = log.State, batch, context, out rolled);
+                do result = LeaderAppend.Append(used = log.State, batch, context);
                 while (result.Error == ErrorCode.NotLeaderOrFollower && used != log.State);
             }
             catch (RecordFormatException damaged)
@@ -45,7 +46,7 @@ internal static class GuardedAppends
         }
 
         if (result.Error == ErrorCode.None && !result.IsDuplicate)
-            AfterAppend(log, records.Length, rolled);
+            AfterAppend(log, records.Length, activeBefore);
         return result;
     }
 
@@ -56,12 +57,12 @@ internal static class GuardedAppends
             return Refuse(log.State);
         ReplicatedRecords found = ReplicatedRecords.Scan(records.Span, leaderEpoch);
         AppendResult result;
-        bool rolled;
+        LogSegment activeBefore = log.State.Active;
         try
         {
             FirstAppend.Prepare(log.State);
             LogState used;
-            do result = FollowerAppend.Append(used = log.State, records[..found.ValidBytes], found, leaderEpoch, mode, out rolled);
+            do result = FollowerAppend.Append(used = log.State, records[..found.ValidBytes], found, leaderEpoch, mode);
             while (result.Error == ErrorCode.NotLeaderOrFollower && used != log.State);
         }
         catch (IOException broken) when (broken is not UnexpectedAppendOffsetException and not RecordFormatException)
@@ -70,11 +71,11 @@ internal static class GuardedAppends
         }
 
         if (result.Error == ErrorCode.None && found.BatchCount > 0)
-            AfterAppend(log, found.ValidBytes, rolled);
+            AfterAppend(log, found.ValidBytes, activeBefore);
         return result;
     }
 
-    private static void AfterAppend(PartitionLog log, int bytes, bool rolled)
+    private static void AfterAppend(PartitionLog log, int bytes, LogSegment activeBefore)
     {
         LogState now = log.State;
         try
@@ -86,7 +87,7 @@ internal static class GuardedAppends
             if (flushesAll)
                 LogFlush.Request(now, FlushScope.All);
             // The manifest and the cleaner take only segments that are flushed in place, and should not wait for the journal's release.
-            if (flushesAll ? now.Flush.HasRolled : rolled)
+            if (flushesAll ? now.Flush.HasRolled : now.Active != activeBefore)
                 LogFlush.Request(now, FlushScope.Rolled);
             log.Directory.Listener.Appended(log);
         }

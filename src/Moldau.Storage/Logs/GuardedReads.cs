@@ -1,6 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Logs;
@@ -12,31 +10,27 @@ namespace Moldau.Storage.Logs;
 internal static class GuardedReads
 {
     /// <summary>See <see cref="PartitionLog.Read"/>.</summary>
-    public static LogReadResult Read(PartitionLog log, long from, int bytesMax, long upperBound, bool atLeastOneBatch, bool mayWait)
+    public static LogReadResult Read(PartitionLog log, in SegmentRead read)
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            LogState used = log.State;
-            int truncations = used.Truncations;
-            if (used.Directory.IsOffline)
-                return LogReadResult.Fail(ErrorCode.KafkaStorageError, used);
-            try
-            {
-                return LogReader.Read(used, from, bytesMax, upperBound, atLeastOneBatch, mayWait);
-            }
-            catch (IOException broken)
-            {
-                if (!IsOutdated(used, truncations, attempt, broken))
-                    return LogReadResult.Fail(Failed(used, broken), used);
-            }
-        }
+        LogReadResult found = Run(log, read, static (state, wanted) => LogReader.Read(state, wanted), default, out ErrorCode error);
+        return error == ErrorCode.None ? found : LogReadResult.Fail(error, log.State);
     }
 
     /// <summary>Runs a read. Returns another value if it fails.</summary>
     public static T Run<T>(PartitionLog log, Func<LogState, T> read, T otherwise) => Run(log, read, otherwise, out _);
 
     /// <summary>Runs a read and returns its error, for callers whose clients would take the other value for the answer.</summary>
-    public static T Run<T>(PartitionLog log, Func<LogState, T> read, T otherwise, out ErrorCode error)
+    public static T Run<T>(PartitionLog log, Func<LogState, T> read, T otherwise, out ErrorCode error) =>
+        Run(log, read, static (state, each) => each(state), otherwise, out error);
+
+    // Takes an argument, so that a fetch allocates no closure.
+    private static T Run<TArgument, T>(
+        PartitionLog log,
+        TArgument argument,
+        Func<LogState, TArgument, T> read,
+        T otherwise,
+        out ErrorCode error
+    )
     {
         error = ErrorCode.KafkaStorageError;
         for (int attempt = 0; ; attempt++)
@@ -47,7 +41,7 @@ internal static class GuardedReads
                 return otherwise;
             try
             {
-                T found = read(used);
+                T found = read(used, argument);
                 error = ErrorCode.None;
                 return found;
             }
@@ -77,7 +71,7 @@ internal static class GuardedReads
             return ErrorCode.NotLeaderOrFollower;
         if (broken is DamagedRangeException)
             return ErrorCode.CorruptMessage;
-        if (broken is IndexException or EndOfStreamException or RecordFormatException or FileNotFoundException)
+        if (SegmentRead.IsMisfit(broken))
         {
             LogMessages.Unreadable(log.Directory.Logger, broken, log.Partition);
             return ErrorCode.CorruptMessage;

@@ -11,23 +11,16 @@ internal static class LeaderAppend
 {
     /// <summary>Appends a validated batch.</summary>
     /// <exception cref="IOException">The write failed.</exception>
-    public static AppendResult Append(LogState log, in ValidatedBatch batch, in AppendContext context, out bool rolled)
+    public static AppendResult Append(LogState log, in ValidatedBatch batch, in AppendContext context)
     {
-        AppendResult result = Append(log, batch, context, out rolled, out LogSegment? unindexed);
+        AppendResult result = Append(log, batch, context, out LogSegment? unindexed);
         if (unindexed is not null)
             IndexRebuild.Begin(log, unindexed, isForced: unindexed.Damage.Length == 0);
         return result;
     }
 
-    private static AppendResult Append(
-        LogState log,
-        in ValidatedBatch batch,
-        in AppendContext context,
-        out bool rolled,
-        out LogSegment? unindexed
-    )
+    private static AppendResult Append(LogState log, in ValidatedBatch batch, in AppendContext context, out LogSegment? unindexed)
     {
-        rolled = false;
         unindexed = null;
         TransactionMarker? marker = batch.IsControl && batch.ProducerId.Value >= 0 ? TransactionMarker.Read(batch.Bytes) : null;
         lock (log.Gate)
@@ -74,7 +67,7 @@ internal static class LeaderAppend
                     return AppendResult.Fail(ErrorCode.KafkaStorageError, NewProducers.Refusal, start);
             }
 
-            return Write(log, batch, context, marker, out rolled);
+            return Write(log, batch, context, marker);
         }
     }
 
@@ -100,19 +93,13 @@ internal static class LeaderAppend
         return true;
     }
 
-    private static AppendResult Write(
-        LogState log,
-        in ValidatedBatch batch,
-        in AppendContext context,
-        in TransactionMarker? marker,
-        out bool rolled
-    )
+    private static AppendResult Write(LogState log, in ValidatedBatch batch, in AppendContext context, in TransactionMarker? marker)
     {
         // The clock is read with the lock held, so that append times do not run backwards.
         long now = log.Directory.NowMs;
         AssignedBatch assigned = ProduceValidator.AssignOffsets(batch, (Offset)log.End.Offset, context.LeaderEpoch, now);
         var shape = new AppendShape(assigned.BaseOffset, assigned.LastOffset, assigned.MaxTimestampMs);
-        rolled = LogAppend.Write(log, batch.Bytes.Span, shape, [marker], now);
+        LogAppend.Write(log, batch.Bytes.Span, shape, [marker], now);
         return new AppendResult
         {
             BaseOffset = assigned.BaseOffset,

@@ -11,8 +11,7 @@ internal static class LogAppend
     /// Appends checked batches. Called with the lock held. <paramref name="markers"/> has an entry for each control batch. Any exception
     /// but a failure of the disk stops the node: the batches may be written, and their offsets would be assigned again.
     /// </summary>
-    /// <returns>Whether the log has rolled.</returns>
-    public static bool Write(
+    public static void Write(
         LogState log,
         ReadOnlySpan<byte> batches,
         in AppendShape shape,
@@ -20,7 +19,6 @@ internal static class LogAppend
         long nowMs
     )
     {
-        int segments = log.Segments.Length;
         try
         {
             TimeSpan began = log.Directory.Io.Now;
@@ -35,8 +33,7 @@ internal static class LogAppend
             log.Flush.IsCut = false;
             // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the
             // batches once the end is set.
-            AssignEpochs(log, batches);
-            ApplyToProducers(log, active, batches, markers, nowMs);
+            ApplyToEpochsAndProducers(log, active, batches, markers, nowMs);
             log.Touched = true;
             log.AppendedMs = nowMs;
             log.Recovery.BytesSinceSnapshot += batches.Length;
@@ -52,26 +49,13 @@ internal static class LogAppend
         }
 
         log.UpdateLastStableOffset();
-        return log.Segments.Length != segments;
     }
 
     // A new segment starts at the log end even if the batches leave a gap, since recovery takes a gap between segments for lost records.
     private static long NextBaseOffset(LogState log, in AppendShape shape) =>
         shape.LastOffset - log.End.Offset <= int.MaxValue ? log.End.Offset : shape.FirstOffset;
 
-    private static void AssignEpochs(LogState log, ReadOnlySpan<byte> batches)
-    {
-        var walk = new RecordBatchEnumerator(batches);
-        while (walk.MoveNext())
-        {
-            if (walk.Current.IsLegacy)
-                log.Epochs.Clear();
-            else
-                log.Epochs.Assign(walk.Current.LeaderEpoch, walk.Current.BaseOffset);
-        }
-    }
-
-    private static void ApplyToProducers(
+    private static void ApplyToEpochsAndProducers(
         LogState log,
         LogSegment active,
         ReadOnlySpan<byte> batches,
@@ -83,6 +67,10 @@ internal static class LogAppend
         var walk = new RecordBatchEnumerator(batches);
         while (walk.MoveNext())
         {
+            if (walk.Current.IsLegacy)
+                log.Epochs.Clear();
+            else
+                log.Epochs.Assign(walk.Current.LeaderEpoch, walk.Current.BaseOffset);
             TransactionMarker? marker = walk.Current.IsControl ? markers[control++] : null;
             if (log.Producers.Apply(walk.Current, marker, nowMs) is { } aborted)
                 active.Transactions.Append(aborted);

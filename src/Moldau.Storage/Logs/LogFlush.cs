@@ -153,12 +153,12 @@ internal static class LogFlush
         {
             if (!step.Indexes)
                 continue;
-            log.Files.BeginWriteBackIfPresent(step.Segment.Offsets.File.Path);
-            log.Files.BeginWriteBackIfPresent(step.Segment.Times.File.Path);
+            log.Files.WriteBackIfPresent(step.Segment.Offsets.File.Path, waits: false);
+            log.Files.WriteBackIfPresent(step.Segment.Times.File.Path, waits: false);
         }
 
         foreach (long snapshot in plan.Snapshots)
-            log.Files.BeginWriteBackIfPresent(log.Recovery.SnapshotPath(snapshot));
+            log.Files.WriteBackIfPresent(log.Recovery.SnapshotPath(snapshot), waits: false);
     }
 
     // Called with the lock held.

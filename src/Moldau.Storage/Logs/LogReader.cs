@@ -14,10 +14,8 @@ namespace Moldau.Storage.Logs;
 internal static class LogReader
 {
     /// <summary>Returns batches from an offset up to an upper bound.</summary>
-    public static LogReadResult Read(LogState log, long from, int bytesMax, long upperBound, bool atLeastOneBatch, bool mayWait) =>
-        from < log.LogStartOffset
-            ? LogReadResult.Fail(ErrorCode.OffsetOutOfRange, log)
-            : ReadStored(log, new SegmentRead(from, bytesMax, upperBound, atLeastOneBatch, mayWait));
+    public static LogReadResult Read(LogState log, in SegmentRead read) =>
+        read.From < log.LogStartOffset ? LogReadResult.Fail(ErrorCode.OffsetOutOfRange, log) : ReadStored(log, read);
 
     /// <summary>Returns batches, also from the part of the first segment that lies below the log start.</summary>
     /// <exception cref="DamagedRangeException">The first batch is damaged.</exception>

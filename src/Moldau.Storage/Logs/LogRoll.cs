@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
@@ -45,7 +44,7 @@ internal static class LogRoll
         Snapshot(log);
         LogSegment next = Begin(log, baseOffset, nowMs);
         (log.Flush.HasNewNames, log.Flush.HasRolled, log.Touched) = (hadNewNames, true, true);
-        log.Segments = active.Size == 0 && active.BaseOffset > baseOffset ? [.. log.Segments[..^1], next] : [.. log.Segments, next];
+        log.Segments = [.. log.Segments, next];
         log.End = new LogMark(baseOffset, baseOffset, 0);
         log.Verify();
         return next;
@@ -81,10 +80,6 @@ internal static class LogRoll
     private static long Jitter(LogState log)
     {
         long most = Math.Min(log.Config.SegmentJitterMs, log.Config.RollMs);
-        if (most <= 0)
-            return 0;
-        Span<byte> random = stackalloc byte[sizeof(ulong)];
-        log.Directory.Scheduler.FillRandom(random);
-        return (long)(BinaryPrimitives.ReadUInt64LittleEndian(random) % (ulong)most);
+        return most <= 0 ? 0 : (long)(log.Directory.Unique() % (ulong)most);
     }
 }

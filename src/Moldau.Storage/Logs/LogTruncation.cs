@@ -20,14 +20,14 @@ internal static class LogTruncation
         if (segment.Find(offset, out BatchPlace place))
             offset = Math.Min(offset, place.BaseOffset);
         int position = segment.CutPosition(offset);
-        if (offset >= log.Flush.InPlace.Offset && offset >= HighestRecoveryPoint(log))
+        if (offset >= log.Flush.InPlace.Offset && offset >= log.Recovery.HighestPoint)
             return false;
         log.Truncations++;
         if (offset < log.Flush.InPlace.Offset)
             log.Flush.InPlace = new LogMark(offset, segment.BaseOffset, position);
         // A checkpoint that is being written stores its point first and then looks at the flushed offset.
         Interlocked.MemoryBarrier();
-        return offset < HighestRecoveryPoint(log);
+        return offset < log.Recovery.HighestPoint;
     }
 
     /// <summary>Lowers the high watermark. Returns true if it has to be stored: recovery would miss the records below the old one.</summary>
@@ -140,9 +140,6 @@ internal static class LogTruncation
         log.Flush.HasNewNames |= log.Epochs.Entries is [.., var last] && last.StartOffset >= from;
         log.Epochs.TruncateFromEnd(from);
     }
-
-    // If the file with a lower one could not be written, the disk still has the confirmed one.
-    private static long HighestRecoveryPoint(LogState log) => Math.Max(log.Recovery.CheckpointedPoint, log.Recovery.ConfirmedPoint);
 
     private static void ClampMarks(LogState log)
     {

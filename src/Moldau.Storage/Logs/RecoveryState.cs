@@ -18,6 +18,9 @@ internal sealed class RecoveryState(LogState log)
     /// <summary>Gets or sets the recovery point that is durable in the checkpoint file.</summary>
     public long ConfirmedPoint { get; set; }
 
+    /// <summary>Gets the highest point that the disk may have: the confirmed one stays if a lower one cannot be written.</summary>
+    public long HighestPoint => Math.Max(CheckpointedPoint, ConfirmedPoint);
+
     /// <summary>Gets or sets whether the latest leader epoch may be known only from the batches.</summary>
     public bool HasNewEpoch { get; set; }
 

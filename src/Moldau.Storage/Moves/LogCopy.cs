@@ -209,7 +209,7 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
         ReplicatedRecords found = ReplicatedRecords.Scan(records.Span);
         if (found.BatchCount == 0)
             throw new RecordFormatException(RecordFormatError.Batch, $"no complete batch at offset {State.End.Offset}");
-        AppendResult result = FollowerAppend.Append(State, records[..found.ValidBytes], found, int.MaxValue, mode: null, out _);
+        AppendResult result = FollowerAppend.Append(State, records[..found.ValidBytes], found, int.MaxValue, mode: null);
         return result.Error == ErrorCode.None ? found.ValidBytes : throw new LogUnavailableException(log.Partition);
     }
 

@@ -63,7 +63,7 @@ internal static class RecoveryAdvance
             return;
         ProducerSnapshotFile.Write(log.Files, snapshot.Temporary, content);
         LogWriteBack.TryWrite([log], 2 * log.Directory.Io.ShareOf(IoClass.Release).Bytes);
-        Array.ForEach(snapshot.SmallFiles, log.Files.WriteBackIfPresent);
+        Array.ForEach(snapshot.SmallFiles, path => log.Files.WriteBackIfPresent(path, waits: true));
         written.Add(snapshot);
     }
 

@@ -19,11 +19,7 @@ internal static class SegmentNames
     public const int Digits = 20;
 
     /// <summary>Returns the name of a segment's file or of a producer snapshot.</summary>
-    public static string File(long offset, string suffix) => string.Create(Digits + suffix.Length, (offset, suffix), static (target, of) =>
-        {
-            of.offset.TryFormat(target, out _, "D20", CultureInfo.InvariantCulture);
-            of.suffix.CopyTo(target[Digits..]);
-        });
+    public static string File(long offset, string suffix) => string.Create(CultureInfo.InvariantCulture, $"{offset:D20}{suffix}");
 
     /// <summary>Returns the path of that file in a folder.</summary>
     public static string PathIn(string folder, long offset, string suffix) => Path.Join(folder, File(offset, suffix));
