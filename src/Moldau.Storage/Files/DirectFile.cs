@@ -23,15 +23,7 @@ internal sealed class DirectFile(PhysicalFile file, string path, bool writesThro
             ? new DirectFile(new PhysicalFile(path, handle), path, writesThrough)
             : null;
 
-    public void Write(long position, ReadOnlySpan<byte> source)
-    {
-        while (!source.IsEmpty)
-        {
-            int written = UnixFiles.WriteDirect(file.Handle, position, source, path);
-            source = source[written..];
-            position += written;
-        }
-    }
+    public void Write(long position, ReadOnlySpan<byte> source) => UnixFiles.WriteDirect(file.Handle, position, source, path);
 
     public void Flush()
     {

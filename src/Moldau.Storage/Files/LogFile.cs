@@ -76,7 +76,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         lock (gate)
         {
             Invariant.That(open is null && !retired);
-            open = opened = new OpenFile(gate, this, cache.Files.Open(path, FileOpen.CreateEmpty));
+            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(path, FileOpen.CreateEmpty));
         }
 
         cache.Admit(opened);
@@ -97,7 +97,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
 
             if (retired)
                 throw new FileNotFoundException("the segment has been deleted", path);
-            open = opened = new OpenFile(gate, this, cache.Files.Open(path, FileOpen.ReadWrite));
+            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(path, FileOpen.ReadWrite));
             opened.Hold();
         }
 
@@ -210,12 +210,6 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         }
     }
 
-    /// <summary>Runs a read that waits for the disk.</summary>
-    internal Task? RunRead(Action read) => cache.RunRead(Path, read);
-
-    /// <summary>Called by the open file when a region of it could not be sent.</summary>
-    internal void ReadFailed(IOException failure) => cache.ReadFailed(Path, failure);
-
     /// <summary>Called by the open file, under the lock, when the cache closes it.</summary>
     internal void Closed()
     {
@@ -258,7 +252,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
 }
 
 /// <summary>Represents an open log file with a reference count. Fetch responses send regions of it.</summary>
-internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFile, IDisposable
+internal sealed class OpenFile(Lock gate, LogFile owner, FileHandleCache cache, IFile file) : IRegionFile, IDisposable
 {
     private int holds;
     private bool used = true;
@@ -327,10 +321,10 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     }
 
     /// <inheritdoc/>
-    public Task? RunRead(Action read) => owner.RunRead(read);
+    public Task? RunRead(Action read) => cache.RunRead(owner.Path, read);
 
     /// <inheritdoc/>
-    public void ReadFailed(IOException failure) => owner.ReadFailed(failure);
+    public void ReadFailed(IOException failure) => cache.ReadFailed(owner.Path, failure);
 
     /// <inheritdoc/>
     public void Release()

@@ -1,3 +1,6 @@
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
+
 namespace Moldau.Storage.Files;
 
 /// <summary>
@@ -150,14 +153,14 @@ public sealed class PhysicalFileSystem : IFileSystem
     {
         if (OperatingSystem.IsWindows())
             return WindowsFiles.TryFlushDirectory(directory);
-        UnixFiles.FlushDirectory(directory);
+        UnixFiles.FlushDirectory(directory, DiskFlush.WithMetadata);
         return true;
     }
 
     /// <inheritdoc/>
     public IDisposable Lock(string path) => DirectoryLock.Take(Directory.Exists(path) ? Path.Combine(path, ".lock") : path);
 
-    private static Microsoft.Win32.SafeHandles.SafeFileHandle OpenHandle(string path, FileOpen mode) =>
+    private static SafeFileHandle OpenHandle(string path, FileOpen mode) =>
         File.OpenHandle(
             path,
             mode == FileOpen.OpenOrCreate ? FileMode.OpenOrCreate : FileMode.Open,
@@ -167,7 +170,7 @@ public sealed class PhysicalFileSystem : IFileSystem
         );
 
     // Not truncated: a region of the old file may still be on its way to a client.
-    private static Microsoft.Win32.SafeHandles.SafeFileHandle CreateNew(string path)
+    private static SafeFileHandle CreateNew(string path)
     {
         File.Delete(path);
         var handle = File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, Options);

@@ -35,7 +35,20 @@ internal static partial class UnixFiles
     private static int DirectFlag => RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? DirectArm : Direct;
 
     /// <summary>Makes the names in a folder durable.</summary>
-    public static void FlushDirectory(string directory) => FolderFlush.Run(directory, new FolderCalls());
+    /// <param name="directory">The folder.</param>
+    /// <param name="flush">Flushes a handle, and returns 0 or an error number.</param>
+    /// <exception cref="DiskException">The folder cannot be opened or flushed.</exception>
+    public static void FlushDirectory(string directory, Func<SafeFileHandle, int> flush)
+    {
+        int flags = ReadOnly | (OperatingSystem.IsMacOS() ? CloseOnExecMac : CloseOnExecLinux),
+            descriptor = -1;
+        if (Retry(() => descriptor = open(directory, flags)) is not 0 and var refusal)
+            throw DiskErrors.FromErrno(refusal, directory, "open", DiskFailure.Io);
+        using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
+        // With EINVAL the file system cannot flush a folder, so no flush is needed.
+        if (flush(folder) is not (0 or InvalidArgument) and var errno)
+            throw DiskErrors.FromErrno(errno, directory, "fsync", DiskFailure.Flush);
+    }
 
     /// <summary>
     /// Opens an existing file for reading and writing, without the three calls with which .NET imitates the share modes of Windows. Returns
@@ -54,18 +67,20 @@ internal static partial class UnixFiles
             : null;
 
     /// <summary>
-    /// Writes to a handle of <see cref="TryOpenDirect"/>, and returns the bytes that were written. A file system may accept the flag and
-    /// refuse the write, as one with larger blocks does. The handle then uses the page cache, and still writes through if it did.
+    /// Writes to a handle of <see cref="TryOpenDirect"/>. A file system may accept the flag and refuse the write, as one with larger
+    /// blocks does. The handle then uses the page cache, and still writes through if it did.
     /// </summary>
     /// <exception cref="DiskException">The write has failed.</exception>
-    public static int WriteDirect(SafeFileHandle handle, long position, ReadOnlySpan<byte> source, string path)
+    public static void WriteDirect(SafeFileHandle handle, long position, ReadOnlySpan<byte> source, string path)
     {
-        for (bool isDirect = true; ; )
+        bool isDirect = true;
+        for (int done = 0; done < source.Length; )
         {
-            if (pwrite(handle, in source[0], source.Length, position) is >= 0 and var written)
-                return (int)written;
-            int errno = Marshal.GetLastPInvokeError();
-            if (errno == InvalidArgument && isDirect && fcntl(handle, SetFlags, 0, 0, 0, 0, 0, 0, 0) == 0)
+            int written = (int)pwrite(handle, in source[done], source.Length - done, position + done),
+                errno = Marshal.GetLastPInvokeError();
+            if (written >= 0)
+                done += written;
+            else if (errno == InvalidArgument && isDirect && fcntl(handle, SetFlags, 0, 0, 0, 0, 0, 0, 0) == 0)
                 isDirect = false;
             else if (errno != Interrupted)
                 throw DiskErrors.FromErrno(errno, path, "write", DiskFailure.Io);
@@ -214,20 +229,6 @@ internal static partial class UnixFiles
 
     [LibraryImport("libc")]
     private static partial int munmap(nint address, nuint length);
-
-    private sealed class FolderCalls : IFolderCalls
-    {
-        public int Open(string directory, out int descriptor)
-        {
-            int closeOnExec = OperatingSystem.IsMacOS() ? CloseOnExecMac : CloseOnExecLinux;
-            int opened = -1;
-            int errno = Retry(() => opened = open(directory, ReadOnly | closeOnExec));
-            descriptor = opened;
-            return errno;
-        }
-
-        public void Close(int descriptor) => _ = close(descriptor);
-    }
 
     /// <summary><c>struct flock</c>. Start 0 and length 0 stand for the whole file.</summary>
     [StructLayout(LayoutKind.Sequential)]

@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -11,18 +13,36 @@ internal static partial class WindowsFiles
     private const uint Folder = 0x02000000; // FILE_FLAG_BACKUP_SEMANTICS
     private const uint ReplaceExisting = 1;
     private const uint WriteThrough = 8;
+    private const int InvalidFunction = 1;
+    private const int Denied = 5;
+    private const int NotSupported = 50;
+    private const int InvalidParameter = 87;
 
     private static volatile bool writesRenamesThrough;
 
     /// <summary>
-    /// Makes the names in a folder durable. Returns false if that is not possible: all later renames of the process are written through.
+    /// Makes the names in a folder durable. Returns false if its file system has no such flush, as network shares, or if the user may not
+    /// write the folder, which Windows requires for it. All later renames of the process are then written through.
     /// </summary>
+    /// <exception cref="DiskException">The folder cannot be opened or flushed.</exception>
     public static bool TryFlushDirectory(string directory)
     {
-        if (FolderFlush.TryRunOnWindows(directory, new FolderCalls()))
+        using SafeFileHandle folder = CreateFileW(Extended(directory), Write, ShareAll, 0, OpenExisting, Folder, 0);
+        if (folder.IsInvalid && Marshal.GetLastPInvokeError() is not Denied and var error)
+            throw DiskErrors.FromWindows(error, directory, "CreateFile", DiskFailure.Io);
+        if (!folder.IsInvalid && IsFlushed(directory, DiskFlush.WithMetadata(folder)))
             return true;
         writesRenamesThrough = true;
         return false;
+    }
+
+    /// <summary>Returns true if the flush of a folder has ended without an error code, and false if the folder has no such flush.</summary>
+    /// <exception cref="DiskException">The flush has failed.</exception>
+    public static bool IsFlushed(string directory, int error)
+    {
+        if (error is InvalidFunction or Denied or NotSupported or InvalidParameter)
+            return false;
+        return error == 0 ? true : throw DiskErrors.FromWindows(error, directory, "FlushFileBuffers", DiskFailure.Flush);
     }
 
     /// <summary>Renames a file or folder. An existing file of the new name is replaced.</summary>
@@ -49,10 +69,15 @@ internal static partial class WindowsFiles
         };
 
     [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
-    private static partial nint CreateFileW(string path, uint access, uint share, nint security, uint creation, uint flags, nint template);
-
-    [LibraryImport("kernel32")]
-    private static partial int CloseHandle(nint handle);
+    private static partial SafeFileHandle CreateFileW(
+        string path,
+        uint access,
+        uint share,
+        nint security,
+        uint creation,
+        uint flags,
+        nint template
+    );
 
     [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     [return: MarshalAs(UnmanagedType.Bool)]
@@ -61,16 +86,4 @@ internal static partial class WindowsFiles
     [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     [return: MarshalAs(UnmanagedType.Bool)]
     private static partial bool GetDiskFreeSpaceExW(string directory, out long freeForUser, out long total, out long free);
-
-    // Handles have 32 significant bits, also in a process of 64 bits.
-    private sealed class FolderCalls : IFolderCalls
-    {
-        public int Open(string directory, out int descriptor)
-        {
-            descriptor = (int)CreateFileW(Extended(directory), Write, ShareAll, 0, OpenExisting, Folder, 0);
-            return descriptor == -1 ? Marshal.GetLastPInvokeError() : 0;
-        }
-
-        public void Close(int descriptor) => _ = CloseHandle(descriptor);
-    }
 }

@@ -19,6 +19,20 @@ public sealed class PhysicalFileSystemTests : IDisposable
         Assert.Throws<FileNotFoundException>(() => files.Open(At("no-folder/none"), mode));
     }
 
+    [Theory]
+    [InlineData(Limits.BlockBytes, 2 * Limits.BlockBytes)]
+    [InlineData(3, 100)] // Not aligned: the file system may refuse it, as one with larger blocks refuses any write.
+    public void A_direct_write_reaches_the_file(int position, int bytes)
+    {
+        string path = At("ring");
+        File.WriteAllBytes(path, []);
+        Span<byte> content = DirectFile.Allocate(bytes).Span;
+        content.Fill(7);
+        using (IFile file = files.OpenDirect(path, writesThrough: true))
+            file.Write(position, content);
+        Assert.Equal([.. new byte[position], .. content], File.ReadAllBytes(path));
+    }
+
     [Fact]
     public void The_short_way_reads_only_whole_files_and_leaves_all_else_to_opening()
     {
