@@ -179,12 +179,12 @@ public sealed class LogStore
 
     /// <summary>
     /// Gets the logs that this node leaves as they are for Apache Kafka: those of topics with tiered storage, whose older segments are
-    /// elsewhere, and until the metadata is known those that look like them.
+    /// elsewhere, and until the metadata is known those that look like them. Their entries in the checkpoint files are kept.
     /// </summary>
-    internal UnopenedLogs Untouched { get; } = new();
+    internal ConcurrentDictionary<TopicPartition, FoundLog> Untouched { get; } = new();
 
     /// <summary>Gets the partitions whose logs this node leaves as they are.</summary>
-    public IEnumerable<TopicPartition> UntouchedPartitions => Untouched.Partitions;
+    public IEnumerable<TopicPartition> UntouchedPartitions => Untouched.Keys;
 
     /// <summary>Gets the incomplete copies of interrupted moves whose logs were not found, until they are settled.</summary>
     internal List<FoundLog> AbandonedCopies { get; } = [];
@@ -397,7 +397,7 @@ public sealed class LogStore
             return;
         lock (log.Directory.CheckpointGate)
         {
-            Untouched.Add(log.State);
+            Untouched[partition] = FoundLog.Closing(log.State);
             logs.TryRemove(partition, out _);
         }
 
@@ -409,7 +409,7 @@ public sealed class LogStore
     /// <exception cref="IOException">The directory is offline or fails, or resources are missing.</exception>
     public PartitionLog? OpenUntouched(TopicPartition partition, LogConfig config)
     {
-        if (Untouched.Take(partition) is not { } found)
+        if (!Untouched.TryRemove(partition, out FoundLog found))
             return null;
         try
         {
@@ -421,7 +421,7 @@ public sealed class LogStore
         catch (IOException broken)
         {
             // The next attempt must not take it for a log that does not exist.
-            Untouched.Add(found);
+            Untouched[partition] = found;
             found.Directory.FailUnlessShortage(broken);
             throw;
         }
@@ -444,7 +444,7 @@ public sealed class LogStore
         FindMove(partition)?.Cancel();
         // The next log of this name may belong to another topic.
         interrupted.TryRemove(partition, out _);
-        if (Untouched.Take(partition) is { } untouched)
+        if (Untouched.TryRemove(partition, out FoundLog untouched))
         {
             LogRemoval.Run(this, untouched, name, isStray);
             return true;
@@ -553,11 +553,10 @@ public sealed class LogStore
 
     /// <summary>Returns whether the start has found a log of a partition, or a copy of it, and has not opened it.</summary>
     public bool HasClosedLog(TopicPartition partition) =>
-        IsOffline(partition) || Untouched.Find(partition) is not null || AbandonedCopies.Exists(copy => copy.Partition == partition);
+        IsOffline(partition) || Untouched.ContainsKey(partition) || AbandonedCopies.Exists(copy => copy.Partition == partition);
 
     /// <summary>Returns whether a partition without an open log may have one: it is left untouched, or a directory is offline.</summary>
-    public bool MayHaveClosedLog(TopicPartition partition) =>
-        Untouched.Find(partition) is not null || OnlineDirectories < Directories.Count;
+    public bool MayHaveClosedLog(TopicPartition partition) => Untouched.ContainsKey(partition) || OnlineDirectories < Directories.Count;
 
     internal void LogOffline(TopicPartition partition) => offline[partition] = true;
 

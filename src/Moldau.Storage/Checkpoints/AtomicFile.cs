@@ -68,9 +68,6 @@ public static class AtomicFile
 /// <summary>The exception for a checkpoint or property file that cannot be parsed.</summary>
 public sealed class CheckpointException(string path, string reason) : IOException($"{path}: {reason}")
 {
-    /// <summary>Gets the path of the file.</summary>
-    public string Path { get; } = path;
-
     /// <summary>Gets what is wrong with the file.</summary>
     public string Reason { get; } = reason;
 

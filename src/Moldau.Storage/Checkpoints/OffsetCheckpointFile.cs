@@ -38,16 +38,8 @@ internal static class OffsetCheckpointFile
     /// <summary>The offsets up to which the cleaner has cleaned logs. Logs that were never cleaned are not in it.</summary>
     public const string Cleaner = "cleaner-offset-checkpoint";
 
-    /// <summary>Replaces the file. Blocking: flushes.</summary>
-    public static void Write(
-        IFileSystem files,
-        string directory,
-        string name,
-        IReadOnlyCollection<KeyValuePair<TopicPartition, long>> offsets
-    ) => WriteWithTopics(files, directory, name, [.. offsets.Select(static each => new CheckpointEntry(each.Key, each.Value))]);
-
     /// <summary>Replaces the file, with the topic ids that are not zero. Blocking: flushes.</summary>
-    public static void WriteWithTopics(IFileSystem files, string directory, string name, List<CheckpointEntry> offsets)
+    public static void Write(IFileSystem files, string directory, string name, List<CheckpointEntry> offsets)
     {
         var text = new StringBuilder(16 + offsets.Count * 32);
         Uuid last = Uuid.Zero;

@@ -55,7 +55,7 @@ internal static class CheckpointCheck
         }
 
         if (problem is not null)
-            Heal(directory, Name, problem, FromLogs, [.. all.Select(static each => KeyValuePair.Create(each.Partition, each.Offset))]);
+            Heal(directory, Name, problem, FromLogs, all);
         directory.Checkpointed[Name] = [.. offsets.Keys];
         return all;
     }
@@ -114,13 +114,12 @@ internal static class CheckpointCheck
                 || known.Keys.Any(directory.Checkpointed[OffsetCheckpointFile.RecoveryPoint].Contains)
                 || files.FileExists(copy)
             )
-                Heal(
-                    directory,
-                    OffsetCheckpointFile.LogStart,
-                    problem ?? "the file is missing or empty",
-                    "restored from the logs",
-                    [.. offsets = known]
-                );
+            {
+                offsets = known;
+                problem ??= "the file is missing or empty";
+                List<CheckpointEntry> entries = [.. known.Select(static each => new CheckpointEntry(each.Key, each.Value))];
+                Heal(directory, OffsetCheckpointFile.LogStart, problem, "restored from the logs", entries);
+            }
         }
 
         if (files.FileExists(copy))
@@ -146,13 +145,7 @@ internal static class CheckpointCheck
         return starts;
     }
 
-    private static void Heal(
-        LogDirectory directory,
-        string name,
-        string problem,
-        string remedy,
-        KeyValuePair<TopicPartition, long>[] offsets
-    ) =>
+    private static void Heal(LogDirectory directory, string name, string problem, string remedy, List<CheckpointEntry> offsets) =>
         FileHealing.Run(directory, Path.Join(directory.Path, name), problem, remedy, () =>
             OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets)
         );

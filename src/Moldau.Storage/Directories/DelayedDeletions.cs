@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Directories;
@@ -7,7 +6,7 @@ namespace Moldau.Storage.Directories;
 /// Deletes files and folders after a delay, measured by <see cref="LogDirectory.UptimeMs"/>. They have been renamed already,
 /// except for a folder that another program held on Windows. Thread-safe.
 /// </summary>
-internal sealed class DelayedDeletions(LogDirectory directory, IFileSystem files, ILogger logger)
+internal sealed class DelayedDeletions(LogDirectory directory)
 {
     private readonly Lock gate = new();
     private readonly PriorityQueue<(string Path, bool IsFolder), long> due = new();
@@ -58,13 +57,13 @@ internal sealed class DelayedDeletions(LogDirectory directory, IFileSystem files
             }
             catch (DiskException held) when (held.Failure == DiskFailure.InUse)
             {
-                LogMessages.RemovalPostponed(logger, entry.Path, held.Message);
+                LogMessages.RemovalPostponed(directory.Logger, entry.Path, held.Message);
                 inUse.Add(entry);
                 continue;
             }
             catch (IOException failure)
             {
-                LogMessages.NotRemoved(logger, failure, entry.Path);
+                LogMessages.NotRemoved(directory.Logger, failure, entry.Path);
             }
 
             lock (gate)
@@ -88,11 +87,11 @@ internal sealed class DelayedDeletions(LogDirectory directory, IFileSystem files
         {
             // Otherwise a power failure could bring back the folder of a log under its old name, but without the first segments.
             directory.FlushRemovalsOrThrow();
-            files.DeleteDirectory(path);
+            directory.Files.DeleteDirectory(path);
         }
         else
         {
-            files.DeleteFile(path);
+            directory.Files.DeleteFile(path);
         }
     }
 }

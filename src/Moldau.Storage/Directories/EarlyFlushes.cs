@@ -22,8 +22,6 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory) : Bac
     private HashSet<string> requested = [];
     private volatile bool isOpen;
 
-    private long NowMs => directory.Scheduler.Time.MonotonicMs;
-
     private bool GoesOn => isOpen && !IsStopped && directory is { IsOffline: false, IsBlocked: false, IsHanging: false };
 
     /// <summary>Begins to accept requests.</summary>
@@ -63,11 +61,11 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory) : Bac
             {
                 if (!topics.Contains(logs[i].Partition.Topic) && IsOtherRequested(topics))
                     return;
-                long beganMs = NowMs;
+                long beganMs = directory.UptimeMs;
                 if (!await TryPrepareAsync(logs[i]))
                     return;
                 // The device is saturated, and flushes that somebody waits for queue behind these. One worker stays.
-                if (NowMs - beganMs > SaturatedMs && Interlocked.Decrement(ref workers) > 0)
+                if (directory.UptimeMs - beganMs > SaturatedMs && Interlocked.Decrement(ref workers) > 0)
                     return;
             }
         }

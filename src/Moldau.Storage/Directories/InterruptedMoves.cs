@@ -54,7 +54,7 @@ internal sealed class InterruptedMoves(LogStore store)
     /// </summary>
     public void Settle(FoundLog copy, Uuid? assigned)
     {
-        bool hasLog = store.Find(copy.Partition) is not null || store.Untouched.Partitions.Contains(copy.Partition);
+        bool hasLog = store.Find(copy.Partition) is not null || store.Untouched.ContainsKey(copy.Partition);
         if (hasLog || copy.Directory.Id == Uuid.Zero || assigned != copy.Directory.Id)
         {
             TrySetAside(copy);
@@ -66,7 +66,7 @@ internal sealed class InterruptedMoves(LogStore store)
         if (Promote(copy) is not { } log)
             return;
         LogMessages.IncompleteCopyPromoted(store.Logger, log.Partition, log.Folder);
-        store.Untouched.Add(log with { Checkpoints = new LogCheckpoints(false, 0, 0, 0) });
+        store.Untouched[log.Partition] = log with { Checkpoints = new LogCheckpoints(false, 0, 0, 0) };
     }
 
     private void Resolve(FoundLog copy, List<FoundLog> logs, bool allOnline)

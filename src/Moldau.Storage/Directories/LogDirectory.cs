@@ -39,7 +39,7 @@ public sealed class LogDirectory
         BackgroundThreads = $"background flushes in {path}";
         Id = id;
         shortages = new WarningLimiter(store.Scheduler.Time, TimeSpan.FromMilliseconds(Limits.ShortageMessageMs));
-        Deletions = new DelayedDeletions(this, store.Files, store.Logger);
+        Deletions = new DelayedDeletions(this);
         Space = new VolumeSpace(store.Files, path);
         Io = new IoScheduler(this);
         Commits = new GroupCommit(this);

@@ -83,7 +83,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
     {
         lock (directory.CheckpointGate)
         {
-            if (Math.Max(log.Recovery.CheckpointedPoint, log.Recovery.ConfirmedPoint) > log.Flush.InPlace.Offset)
+            if (log.Recovery.HighestPoint > log.Flush.InPlace.Offset)
                 WriteRecoveryPointFile();
         }
     }
@@ -205,7 +205,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
 
             IEnumerable<FoundLog> vanished = store.Vanished.Logs.Where(lost => !logs.Exists(log => log.Partition == lost.Partition));
             // The entries of logs that are not open stay. That of a vanished one is the only trace of it.
-            foreach (FoundLog log in store.Untouched.Logs.Concat(vanished).Where(IsNamed))
+            foreach (FoundLog log in store.Untouched.Values.Concat(vanished).Where(IsNamed))
             foreach (long offset in OffsetsFor(name, log.Checkpoints))
                 entries.Add(new(log.Partition, offset, log.Checkpoints.TopicId));
             entries.RemoveAll(entry => entry.Partition == without);
@@ -213,7 +213,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
                 entries = entries.ConvertAll(static entry => entry with { TopicId = Uuid.Zero });
             try
             {
-                OffsetCheckpointFile.WriteWithTopics(directory.Files, directory.Path, name, entries);
+                OffsetCheckpointFile.Write(directory.Files, directory.Path, name, entries);
             }
             catch (IOException)
             {

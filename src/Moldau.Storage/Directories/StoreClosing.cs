@@ -81,7 +81,8 @@ internal static class StoreClosing
         foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
             log.State.Mark.Delete(log.State);
         directory.Checkpoints.WriteAll();
-        if (store.Untouched.AreClean(directory))
+        // With the marker, the next program would not recover an untouched log that was not closed cleanly.
+        if (store.Untouched.Values.All(log => log.Directory != directory || log.Checkpoints.Clean))
             CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);
     }
 }

@@ -196,7 +196,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         HashSet<TopicPartition> left = [.. logs.Select(static log => log.Partition)];
         foreach (FoundLog log in logs.Where(static log => log.Checkpoints.IsForeign && !log.Directory.IsOffline))
             log.Directory.Attempt(() => MarkerFile.Foreign.WriteDurably(store.Files, log.Folder));
-        logs.ForEach(log => store.Untouched.Add(log));
+        logs.ForEach(log => store.Untouched[log.Partition] = log);
         work.RemoveAll(log => left.Contains(log.Partition));
     }
 

@@ -31,7 +31,7 @@ internal static class ProvenEndFile
 
     /// <summary>Replaces the file durably. Blocking.</summary>
     public static void Write(IFileSystem files, string directory, Dictionary<TopicPartition, ProvenEnd> ends) =>
-        OffsetCheckpointFile.WriteWithTopics(
+        OffsetCheckpointFile.Write(
             files,
             directory,
             Name,

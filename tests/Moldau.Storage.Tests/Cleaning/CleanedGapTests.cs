@@ -35,12 +35,7 @@ public sealed class CleanedGapTests
     public async Task A_recovery_point_below_the_clean_part_does_not_truncate_the_log()
     {
         (string[] expected, long end) = await CleanedAsync();
-        OffsetCheckpointFile.Write(
-            disk,
-            "/data",
-            OffsetCheckpointFile.RecoveryPoint,
-            new Dictionary<TopicPartition, long> { [new TopicPartition("t", 0)] = 1 }
-        );
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.RecoveryPoint, [new(new TopicPartition("t", 0), 1)]);
         await AssertWholeAsync(expected, end);
     }
 

@@ -32,10 +32,10 @@ public sealed class CheckpointFileTests
         var disk = new SimulatedDisk(1);
         var before = new Dictionary<TopicPartition, long> { [new TopicPartition("t", 0)] = 1 };
         var after = new Dictionary<TopicPartition, long> { [new TopicPartition("t", 0)] = 2, [new TopicPartition("u", 3)] = 4 };
-        OffsetCheckpointFile.Write(disk, "/", "c", before);
+        OffsetCheckpointFile.Write(disk, "/", "c", [.. before.Select(static each => new CheckpointEntry(each.Key, each.Value))]);
         List<SimulatedDisk> images = [];
         disk.BeforeOperation += operation => images.Add(disk.Clone((ulong)operation.Number));
-        OffsetCheckpointFile.Write(disk, "/", "c", after);
+        OffsetCheckpointFile.Write(disk, "/", "c", [.. after.Select(static each => new CheckpointEntry(each.Key, each.Value))]);
         Assert.True(images.Count >= 5);
         foreach (SimulatedDisk image in images)
         {
@@ -56,7 +56,7 @@ public sealed class CheckpointFileTests
         List<CheckpointEntry> entries = [new(new("t", 0), 5, id), new(new("t", 1), 6, id), new(new("t", 0), 7)],
             read = [];
 
-        OffsetCheckpointFile.WriteWithTopics(disk, "/", OffsetCheckpointFile.HighWatermark, entries);
+        OffsetCheckpointFile.Write(disk, "/", OffsetCheckpointFile.HighWatermark, entries);
 
         string[] lines = AtomicFile.Read(disk, "/", OffsetCheckpointFile.HighWatermark, 1000)!.Split('\n');
         Assert.Equal(["0", "6", lines[2], $"moldau@{id} 0 0", "t 0 5", "t 1 6", $"moldau@{Uuid.Zero} 0 0", "t 0 7", ""], lines);

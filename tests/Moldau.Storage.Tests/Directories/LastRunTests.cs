@@ -235,7 +235,7 @@ public sealed class LastRunTests
         (TopicPartition name, Uuid other) = (new("ta", 0), new(7, 7));
         List<CheckpointEntry> entries = [];
         OffsetCheckpointFile.Read(disk, directory, OffsetCheckpointFile.HighWatermark, entries);
-        OffsetCheckpointFile.WriteWithTopics(disk, directory, OffsetCheckpointFile.HighWatermark, [.. entries, new(name, 500, other)]);
+        OffsetCheckpointFile.Write(disk, directory, OffsetCheckpointFile.HighWatermark, [.. entries, new(name, 500, other)]);
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
 

@@ -52,7 +52,7 @@ public sealed class TieredTopicTests
     public async Task Without_a_metadata_log_a_log_that_starts_before_its_first_segment_is_left_as_it_is(bool clean, long start)
     {
         SimulatedDisk disk = await KafkaDirectoryAsync(("remote.storage.enable", "true"));
-        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, [KeyValuePair.Create(Tiered, start)]);
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, [new(Tiered, start)]);
         disk.DeleteDirectory("/data/__cluster_metadata-0");
         if (!clean)
             disk.DeleteFile("/data/.kafka_cleanshutdown");
@@ -276,7 +276,7 @@ public sealed class TieredTopicTests
             await store.Close();
         }
 
-        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, [KeyValuePair.Create(Tiered, 7L)]);
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, [new(Tiered, 7L)]);
         return disk;
     }
 

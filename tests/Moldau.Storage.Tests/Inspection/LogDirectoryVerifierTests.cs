@@ -94,7 +94,7 @@ public sealed class LogDirectoryVerifierTests
         foreach (string suffix in (string[])[".log", ".index", ".timeindex"])
             store.Disk.DeleteFile(store.Segments[0] + suffix);
         var partition = new TopicPartition("t", 0);
-        OffsetCheckpointFile.Write(store.Disk, "/data", OffsetCheckpointFile.LogStart, [KeyValuePair.Create(partition, 0L)]);
+        OffsetCheckpointFile.Write(store.Disk, "/data", OffsetCheckpointFile.LogStart, [new(partition, 0L)]);
         string path = store.Segments[^1] + ".log";
         store.Change(path, static bytes => [.. bytes, .. bytes[..50]]);
         VerifyReport report = await store.Verify();

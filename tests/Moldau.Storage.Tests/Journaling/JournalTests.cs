@@ -189,7 +189,7 @@ public sealed class JournalTests
         disk.CreateDirectory("/one/a-0.1-stray");
         disk.CreateDirectory("/two");
         var earlier = new Uuid(7, 7);
-        OffsetCheckpointFile.WriteWithTopics(disk, directory, OffsetCheckpointFile.HighWatermark, [new(log.Partition, 9, earlier)]);
+        OffsetCheckpointFile.Write(disk, directory, OffsetCheckpointFile.HighWatermark, [new(log.Partition, 9, earlier)]);
 
         // A run that has ended before it got the metadata.
         await (await TestStore.Open(disk, "/one,/two")).DisposeAsync();
@@ -209,7 +209,7 @@ public sealed class JournalTests
     public async Task The_end_in_the_journal_does_not_become_the_high_watermark_of_a_folder_that_returns()
     {
         PartitionLog log = (await WriteAsync())["a", 0];
-        OffsetCheckpointFile.WriteWithTopics(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, 1, log.TopicId)]);
+        OffsetCheckpointFile.Write(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, 1, log.TopicId)]);
         disk.Kill();
         disk.Rename("/one/a-0", "/one/aside");
         for (int start = 0; start < 2; start++)

@@ -254,12 +254,7 @@ public sealed class DamagedFileTests
     public async Task A_log_that_ends_below_its_start_is_reset_to_its_start()
     {
         SimulatedDisk disk = await Written(clean: true);
-        OffsetCheckpointFile.Write(
-            disk,
-            "/data",
-            OffsetCheckpointFile.LogStart,
-            new Dictionary<TopicPartition, long> { [new TopicPartition("t", 0)] = 100 }
-        );
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, [new(new TopicPartition("t", 0), 100)]);
         await using TestStore store = await TestStore.Open(disk, "/data", Small);
         Assert.Equal((100L, 100L), (store["t", 0].LogStartOffset.Value, store["t", 0].LogEndOffset.Value));
         Assert.Equal(100, store["t", 0].AppendAsLeader(TestBatch.Sized(300), Client).BaseOffset.Value);
