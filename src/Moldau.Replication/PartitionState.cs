@@ -11,12 +11,14 @@ namespace Moldau.Replication;
 /// while fewer than <c>min.insync.replicas</c> are in sync. The position of the leader is its flushed offset, unless the node relies on the
 /// page cache; the position of a follower is the offset from which it fetches.
 /// </remarks>
-public sealed class PartitionState
+/// <param name="self">Id of this node.</param>
+/// <param name="countsFlushedOnly">Whether only flushed records of this node count for the high watermark
+/// (<c>moldau.durability=fsync</c>).</param>
+/// <param name="brokers">The status of the other brokers.</param>
+/// <param name="lagMs"><c>replica.lag.time.max.ms</c>: how long a follower may be behind before it is removed from the ISR.</param>
+public sealed class PartitionState(BrokerId self, bool countsFlushedOnly, IBrokerStates brokers, long lagMs)
 {
-    private readonly BrokerId self;
-    private readonly bool countsFlushedOnly;
-    private readonly IBrokerStates brokers;
-    private readonly InSyncReplicas inSync;
+    private readonly InSyncReplicas inSync = new(self, brokers, lagMs);
 
     // The last epoch in which this replica has reached the high watermark of its leader.
     private int? caughtUpIn;
@@ -24,20 +26,6 @@ public sealed class PartitionState
     // The offset after the last record that this leader has acknowledged without waiting for its commit.
     private Offset acknowledgedEarly = Offset.None;
     private HandOver? handOver;
-
-    /// <summary>Initializes a replica without a known leader.</summary>
-    /// <param name="self">Id of this node.</param>
-    /// <param name="countsFlushedOnly">Whether only flushed records of this node count for the high watermark
-    /// (<c>moldau.durability=fsync</c>).</param>
-    /// <param name="brokers">The status of the other brokers.</param>
-    /// <param name="lagMs"><c>replica.lag.time.max.ms</c>: how long a follower may be behind before it is removed from the ISR.</param>
-    public PartitionState(BrokerId self, bool countsFlushedOnly, IBrokerStates brokers, long lagMs)
-    {
-        this.self = self;
-        this.countsFlushedOnly = countsFlushedOnly;
-        this.brokers = brokers;
-        inSync = new InSyncReplicas(self, brokers, lagMs);
-    }
 
     /// <summary>Gets the leader; <see cref="BrokerId.None"/> if the partition is offline.</summary>
     public BrokerId Leader { get; private set; } = BrokerId.None;
@@ -389,10 +377,10 @@ public sealed class PartitionState
     }
 
     /// <summary>
-    /// Returns whether enough replicas are in sync for a write with <c>acks=all</c>: at least <c>min.insync.replicas</c>, or all replicas
+    /// Gets whether enough replicas are in sync for a write with <c>acks=all</c>: at least <c>min.insync.replicas</c>, or all replicas
     /// if there are fewer.
     /// </summary>
-    public bool HasEnoughInSync(int minInSyncReplicas) => Isr.Count >= Math.Min(minInSyncReplicas, Replicas.Count);
+    public bool HasEnoughInSync => Isr.Count >= Math.Min(MinInSyncReplicas, Replicas.Count);
 
     /// <summary>
     /// Returns the followers of the maximal ISR, which are the only possible successors in a clean election. Null if this node does not
@@ -407,7 +395,7 @@ public sealed class PartitionState
     public bool HasEnoughAfterAppend => inSync.MaximalCount >= Math.Min(MinInSyncReplicas, Replicas.Count);
 
     // With too few replicas in sync, a record could be lost with the leader although consumers have read it.
-    private bool CanAdvance => IsLeader && HasEnoughInSync(MinInSyncReplicas);
+    private bool CanAdvance => IsLeader && HasEnoughInSync;
 
     // The change that adds a replica may end a reassignment, and with it the epoch. A follower that starts in the ISR may have lost the end
     // of the current epoch while it was down.

@@ -155,6 +155,6 @@ public sealed class IsrChangeTests
         Assert.False(leader.State.HasEnoughAfterAppend);
         leader.Fetch(Leader.Two, 0);
         Assert.True(leader.State.HasEnoughAfterAppend);
-        Assert.False(leader.State.HasEnoughInSync(2));
+        Assert.False(leader.State.HasEnoughInSync);
     }
 }

@@ -157,11 +157,17 @@ public sealed class PartitionStateTests
     {
         var state = new PartitionState(Me, false, new Brokers(), 1000);
         state.Apply(Me, new LeaderEpoch(0), 1, [Me, Two, Three], [Me, Two], 0);
-        Assert.Equal(expected, state.HasEnoughInSync(minimum));
+        state.Require(minimum, 0);
+        Assert.Equal(expected, state.HasEnoughInSync);
     }
 
     [Fact]
-    public void The_minimum_is_limited_to_the_number_of_replicas() => Assert.True(Leader(fsync: true).HasEnoughInSync(3));
+    public void The_minimum_is_limited_to_the_number_of_replicas()
+    {
+        PartitionState state = Leader(fsync: true);
+        state.Require(3, 0);
+        Assert.True(state.HasEnoughInSync);
+    }
 
     private static PartitionState Leader(bool fsync)
     {

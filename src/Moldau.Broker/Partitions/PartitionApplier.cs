@@ -33,7 +33,6 @@ internal sealed class PartitionApplier(
     TopicSettings settings,
     NodeOptions options,
     Uuid incarnation,
-    bool hasTier,
     IReplicaBackup? backup,
     ReplicationServices replication,
     EventLog events,
@@ -69,7 +68,7 @@ internal sealed class PartitionApplier(
             Delete(change);
         }
 
-        if (!hasTier)
+        if (!settings.HasTier)
             FindTieredTopics(delta, next);
         // A higher min.insync.replicas applies before the leaders and ISRs, and a lower one after them: with the lower one and the previous
         // leader or ISR, records could be committed that the eligible replicas do not have (KIP-966).
@@ -210,7 +209,7 @@ internal sealed class PartitionApplier(
 
     private void Host(PartitionChange change, MetadataImage image)
     {
-        if (!hasTier && TopicSettings.IsTiered(image, change.Topic))
+        if (!settings.HasTier && TopicSettings.IsTiered(image, change.Topic))
         {
             LeaveTiered(change);
             return;

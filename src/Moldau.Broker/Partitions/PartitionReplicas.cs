@@ -184,10 +184,10 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
     }
 
     /// <inheritdoc cref="PartitionState.HasEnoughInSync"/>
-    public bool HasEnoughInSync(int minInSyncReplicas)
+    public bool HasEnoughInSync()
     {
         lock (shared.Gate)
-            return state.HasEnoughInSync(minInSyncReplicas);
+            return state.HasEnoughInSync;
     }
 
     /// <summary>Keeps suspended and demoted replicas out of the ISR, with the lock held. Returns whether the high watermark has advanced.</summary>

@@ -17,7 +17,6 @@ internal interface ICopyTarget
     Task<RepairRead> OfferAsync(long offset, RepairRead read);
 
     /// <summary>Takes batches that are acceptable only because no source has better ones. Returns their refusal; null if there are none.</summary>
-    /// <param name="refusals">The answers of all sources.</param>
-    /// <param name="isCertain">Whether all have answered. Otherwise the operator has forced the repair.</param>
-    Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain) => Task.FromResult<Refusal?>(null);
+    /// <param name="refusals">The answers of all sources. A source may be unreachable only if the operator has forced the repair.</param>
+    Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals) => Task.FromResult<Refusal?>(null);
 }

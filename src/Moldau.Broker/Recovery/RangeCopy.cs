@@ -51,7 +51,6 @@ internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> s
             refusals.Add(new Refusal(source, read));
         }
 
-        bool isCertain = HaveAllAnswered(refusals);
-        return isCertain || isForced?.Invoke(offset) == true ? (await target.ReconsiderAsync(refusals, isCertain))?.Source : null;
+        return HaveAllAnswered(refusals) || isForced?.Invoke(offset) == true ? (await target.ReconsiderAsync(refusals))?.Source : null;
     }
 }

@@ -24,9 +24,6 @@ public sealed class LossAcceptance
         codes = accepted.ToLookup(static each => each.Partition, static each => each.Code, StringComparer.Ordinal);
     }
 
-    /// <summary>Gets whether no partition is named.</summary>
-    public bool IsEmpty => codes.Count == 0;
-
     /// <summary>Returns the value that covers some partitions in an incident.</summary>
     public static string ValueFor(IEnumerable<TopicPartition> partitions, string code) => $"{string.Join(',', partitions)}@{code}";
 

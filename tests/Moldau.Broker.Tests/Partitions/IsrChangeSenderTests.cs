@@ -31,7 +31,8 @@ public sealed class IsrChangesTests
         Assert.Equal(5, requests.Count);
         AlterPartitionRequest.PartitionData data = requests[4].Topics[0].Partitions[0];
         Assert.Equal([(1, 11L), (2, -1L)], data.NewIsrWithEpochs.Select(member => (member.BrokerId, member.BrokerEpoch)));
-        Assert.True(led.Partition.Replicas.HasEnoughInSync(2));
+        led.Partition.Replicas.MinInSyncReplicas = 2;
+        Assert.True(led.Partition.Replicas.HasEnoughInSync());
     }
 
     [Theory]

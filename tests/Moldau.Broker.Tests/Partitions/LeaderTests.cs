@@ -68,7 +68,8 @@ public sealed class LeaderTests
         led.Fetch(2, 0);
         Assert.Equal([1, 2], Assert.Single(led.Changes).Isr.Select(member => member.Broker.Value));
         led.Partition.Replicas.IsrAccepted(led.Changes[0], new LeaderEpoch(0), 1, [new BrokerId(1), new BrokerId(2)]);
-        Assert.True(led.Partition.Replicas.HasEnoughInSync(2));
+        led.Partition.Replicas.MinInSyncReplicas = 2;
+        Assert.True(led.Partition.Replicas.HasEnoughInSync());
     }
 
     [Fact]

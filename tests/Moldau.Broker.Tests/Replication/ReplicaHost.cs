@@ -73,7 +73,6 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                 new TopicSettings(config),
                 options,
                 Incarnation,
-                hasTier: false,
                 backup: null,
                 ReplicationServices.None,
                 new EventLog(id, process.Scheduler.Time, logger),

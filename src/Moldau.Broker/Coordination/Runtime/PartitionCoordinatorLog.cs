@@ -48,7 +48,7 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
             LeaderEpoch epoch = partition.Leadership.Epoch;
             if (!IsLed)
                 return new CoordinatorAppend(ErrorCode.NotLeaderOrFollower, Offset.None);
-            if (!partition.Replicas.HasEnoughInSync(partition.Replicas.MinInSyncReplicas))
+            if (!partition.Replicas.HasEnoughInSync())
                 return new CoordinatorAppend(ErrorCode.NotEnoughReplicas, Offset.None);
             var context = new AppendContext(epoch, AppendOrigin.Coordinator, ProduceVersion);
             AppendResult result = partition.Writer.Append(batch, context with { Guard = guard, TransactionVersion = transactionVersion });

@@ -37,7 +37,7 @@ internal sealed class MarkerWriter(
             return error;
         if (hosted!.Check(ReplicaUse.Change).IsRefused)
             return await SkipAsync(hosted, end.Producer);
-        if (!hosted.Replicas.HasEnoughInSync(hosted.Replicas.MinInSyncReplicas))
+        if (!hosted.Replicas.HasEnoughInSync())
             return ErrorCode.NotEnoughReplicas;
         byte[] marker = ShardWriter.MarkerOf(end, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
         AppendResult appended = await hosted.AppendAsync(marker, AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);

@@ -306,7 +306,7 @@ internal sealed class ProduceHandler(
                 return unverified;
         }
 
-        bool hasEnoughReplicas = context.Request.Acks != -1 || hosted!.Replicas.HasEnoughInSync(hosted.Replicas.MinInSyncReplicas);
+        bool hasEnoughReplicas = context.Request.Acks != -1 || hosted!.Replicas.HasEnoughInSync();
         return hasEnoughReplicas ? ErrorCode.None : ErrorCode.NotEnoughReplicas;
     }
 

@@ -130,7 +130,6 @@ internal sealed class PartitionsPart(
             },
             node.Options,
             node.IncarnationId,
-            hasTier: node.Store is not null,
             backup,
             new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges!.Request, node.Scheduler.Time, LagMs)
             {

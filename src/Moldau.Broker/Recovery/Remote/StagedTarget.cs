@@ -70,7 +70,7 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
 
     /// <inheritdoc/>
     /// <remarks>The gap of a compacted copy counts only if no source has more.</remarks>
-    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain) =>
+    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals) =>
         wasCompacted
         && refusals.Where(static each => !each.Read.Batches.IsEmpty).MinBy(static each => each.Read.ResumesAt) is { } nearest
         && await TryAddAsync(nearest.Read.Batches, passesGaps: true)

@@ -68,7 +68,7 @@ internal sealed class ReplicaTarget(
 
     /// <inheritdoc/>
     /// <remarks>A leader takes a batch on which all sources with one agree. They cannot join the ISR before the repair.</remarks>
-    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain)
+    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals)
     {
         Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
         if (IsLeader && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))

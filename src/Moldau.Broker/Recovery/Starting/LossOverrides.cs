@@ -40,8 +40,6 @@ internal sealed partial class LossOverrides(NodeOptions options, ILogger logger)
     /// <summary>Logs the names in the setting that have had no effect.</summary>
     public void ReportUnused()
     {
-        if (acceptance.IsEmpty)
-            return;
         IEnumerable<string> items = options.Values.Get(MoldauKeys.RecoveryAcceptLoss) ?? [];
         string[] unused = [.. items.Select(static item => item.Split('@')[0].Trim()).Except(accepted.Select(static each => $"{each}"))];
         if (unused.Length > 0)
