@@ -29,6 +29,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// </summary>
     public ReadOnlyMemory<byte> Records { get; init; }
 
+    /// <summary>Gets whether the response had no records of any partition, so that it had room for those of this one.</summary>
+    public bool HadRoom { get; init; }
+
     /// <summary>Gets where the replica ends the reader's epoch or an earlier one, if it does not continue the reader's log.</summary>
     public EpochStart? Divergence { get; init; }
 

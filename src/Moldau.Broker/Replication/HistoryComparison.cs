@@ -80,14 +80,13 @@ internal sealed class HistoryComparison(
     {
         LastBatch?[] own = await Task.WhenAll(due.Select(each => LastBatch.ReadAsync(each.Partition.Log, threads)));
         ReplicaRecords[] answers = await reader.ReadAsync([.. own.OfType<LastBatch>().Select(static each => each.Range)]);
-        bool hadRoom = Array.TrueForAll(answers, static each => each.Records.IsEmpty);
         int answered = 0;
         foreach ((FollowedPartition followed, LastBatch? last) in due.Zip(own))
         {
             ReplicaRecords answer = last is null ? default : answers[answered++];
             PartitionLog log = followed.Partition.Log;
             // In the ISR, this replica would be trusted for the repair of the very batch that could not be compared.
-            HistoryVerdict? verdict = answer.Error == ErrorCode.CorruptMessage ? HistoryVerdict.Again : last?.Judge(answer, hadRoom);
+            HistoryVerdict? verdict = answer.Error == ErrorCode.CorruptMessage ? HistoryVerdict.Again : last?.Judge(answer);
             // A log that the leader's cleaner has passed is copied again. No election counts on one that ends below the high watermark.
             bool isOvertaken = log.Config.Compact && answer.Error == ErrorCode.None && log.LogEndOffset < answer.HighWatermark;
             Offset? dropped = verdict switch

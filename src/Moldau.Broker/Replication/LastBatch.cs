@@ -31,8 +31,8 @@ internal sealed record LastBatch(PartitionLog Log, BatchIdentity Identity)
         return null;
     }
 
-    /// <summary>Judges the answer to <see cref="Range"/>, and whether its response would have had records if there were any.</summary>
-    public HistoryVerdict Judge(in ReplicaRecords answer, bool hadRoom) =>
+    /// <summary>Judges the answer to <see cref="Range"/>.</summary>
+    public HistoryVerdict Judge(in ReplicaRecords answer) =>
         answer switch
         {
             { Error: ErrorCode.KafkaStorageError or ErrorCode.NotLeaderOrFollower } => HistoryVerdict.Again,
@@ -40,7 +40,7 @@ internal sealed record LastBatch(PartitionLog Log, BatchIdentity Identity)
                 HistoryVerdict.Again,
             { Error: ErrorCode.OffsetOutOfRange } => HistoryVerdict.Same,
             { Error: not ErrorCode.None } or { Records.IsEmpty: false } => Identity.Judge(answer.Records.Span),
-            { Divergence: null } when !hadRoom => HistoryVerdict.Again,
+            { Divergence: null, HadRoom: false } => HistoryVerdict.Again,
             // A leader has all records of its own epoch. If it is only shorter, it may have grown by the next fetch.
             _ => answer.LeadsIn == Identity.Epoch ? HistoryVerdict.Other : HistoryVerdict.Same,
         };

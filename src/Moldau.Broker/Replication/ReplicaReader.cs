@@ -47,7 +47,7 @@ internal sealed class ReplicaReader(LeaderConnection connection)
         }
 
         var missing = new ReplicaRecords(response.ErrorCode == 0 ? ErrorCode.UnknownServerError : (ErrorCode)response.ErrorCode);
-        return
+        ReplicaRecords[] results =
         [
             .. ranges.Select(range =>
                 found.TryGetValue((range.TopicId, "", range.Name.Partition), out ReplicaRecords byId)
@@ -55,6 +55,8 @@ internal sealed class ReplicaReader(LeaderConnection connection)
                     : found.GetValueOrDefault((Uuid.Zero, range.Name.Topic, range.Name.Partition), missing)
             ),
         ];
+        bool hadRoom = Array.TrueForAll(results, static each => each.Records.IsEmpty);
+        return Array.ConvertAll(results, each => each with { HadRoom = hadRoom });
     }
 
     /// <summary>Reads replicas, and asks for each log start that an OFFSET_OUT_OF_RANGE lacks, as that of Apache Kafka does.</summary>

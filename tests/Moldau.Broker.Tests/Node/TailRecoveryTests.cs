@@ -383,7 +383,7 @@ public sealed class TailRecoveryTests : TailScenario
             var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0), [2]);
 
             var answer = new ReplicaRecords(error, LogStart: 5, HighWatermark: 9);
-            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, tail.Log.LogEndOffset, answer, hadRoom: true));
+            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, tail.Log.LogEndOffset, answer with { HadRoom = true }));
             tail.Note(2, verdict, answer);
 
             Assert.Equal((counts ? TailAction.ReportLack : TailAction.AskFromStart, counts), (verdict.Action, tail.LacksCommitted));

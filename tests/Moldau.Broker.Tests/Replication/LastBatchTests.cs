@@ -18,7 +18,7 @@ public sealed class LastBatchTests
     [InlineData(ErrorCode.CorruptMessage, HistoryVerdict.Unknown)]
     [InlineData(ErrorCode.TopicAuthorizationFailed, HistoryVerdict.Unknown)]
     public void An_error_is_no_match_unless_the_fetch_will_get_it_too(ErrorCode error, HistoryVerdict expected) =>
-        Assert.Equal(expected, Last.Judge(new ReplicaRecords(error), hadRoom: true));
+        Assert.Equal(expected, Last.Judge(new ReplicaRecords(error) { HadRoom = true }));
 
     [Theory]
     [InlineData(3, true, false, HistoryVerdict.Other)]
@@ -35,9 +35,10 @@ public sealed class LastBatchTests
     {
         var answer = new ReplicaRecords(ErrorCode.None)
         {
+            HadRoom = hadRoom,
             LeadsIn = (LeaderEpoch)leadsIn,
             Divergence = diverges ? new EpochStart((LeaderEpoch)3, 10) : null,
         };
-        Assert.Equal(expected, Last.Judge(answer, hadRoom));
+        Assert.Equal(expected, Last.Judge(answer));
     }
 }

@@ -67,9 +67,9 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
             ReplicaRecords other = await reader.ReadAsync(own.Range);
             if (own.Identity.LastOffset >= offset && BatchIdentity.Of(other.Records.Span) == own.Identity)
                 return ResultOf(found with { Records = FetchedBatches.Through(found.Records, own.Identity.LastOffset) }, offset);
-            if (own.Judge(other, hadRoom: true) == HistoryVerdict.Again)
+            if (own.Judge(other) == HistoryVerdict.Again)
                 return ResultOf(other, offset);
-            differs |= own.Judge(other, hadRoom: true) == HistoryVerdict.Other;
+            differs |= own.Judge(other) == HistoryVerdict.Other;
         }
 
         if (differs || isInSync(partition))

@@ -116,12 +116,8 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         damaged.Clear();
     }
 
-    /// <summary>Returns the facts of an answer for <see cref="TailDecision"/>.</summary>
-    /// <param name="broker">The broker that has answered.</param>
-    /// <param name="from">The offset that it was asked for.</param>
-    /// <param name="read">The answer.</param>
-    /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
-    public TailAnswer AnswerOf(int broker, long from, in ReplicaRecords read, bool hadRoom)
+    /// <summary>Returns the facts for <see cref="TailDecision"/> of what a broker has answered when it was asked for an offset.</summary>
+    public TailAnswer AnswerOf(int broker, long from, in ReplicaRecords read)
     {
         var batches = new RecordBatchEnumerator(read.Records.Span);
         bool hasRecords = batches.MoveNext();
@@ -129,7 +125,7 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         {
             From = from,
             LeaderEnd = leaderEnd ?? read.LeaderEnd,
-            HadRoom = hadRoom,
+            HadRoom = read.HadRoom,
             DivergesInDamage = MayHaveLostEpoch(read),
             FirstEpoch = hasRecords ? batches.Current.LeaderEpoch.Value : null,
             Continues =

@@ -89,7 +89,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         {
             foreach (TailSource source in SourcesOf(log).Where(each => log.IsDue(each.Broker)))
             {
-                if (await source.AskAsync(log.Question, limits, cancellation) is not var (answer, _))
+                if (await source.AskAsync(log.Question, limits, cancellation) is not { } answer)
                     Failed(log, source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
                 else if (!log.TryNote(source.Broker, answer))
                     Failed(log, source.Problem = new BrokerProblem(source.Broker, $"{answer.Error.KafkaName()} for {log.Name}"));

@@ -8,14 +8,6 @@ namespace Moldau.Broker.Recovery.Tails;
 /// <summary>Represents why a broker has not told what follows a log.</summary>
 internal sealed record BrokerProblem(int Broker, string Text);
 
-/// <summary>Represents the response of a broker.</summary>
-/// <param name="Results">The result for each range of the request.</param>
-internal sealed record TailResponse(ReplicaRecords[] Results)
-{
-    /// <summary>Gets whether the response would have had records if there were any.</summary>
-    public bool HadRoom { get; } = Array.TrueForAll(Results, static each => each.Records.IsEmpty);
-}
-
 /// <summary>
 /// Asks one broker what follows the logs of this one. The questions that arise during a request go into the next one. Thread-safe, except that
 /// one loop probes.
@@ -27,13 +19,13 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100),
         ProbeInterval = TimeSpan.FromSeconds(1);
 
-    private readonly List<(ReplicaReader Reader, Task<TailResponse?> Answer)> probes = [];
+    private readonly List<(ReplicaReader Reader, Task<ReplicaRecords[]?> Answer)> probes = [];
     private readonly Lock gate = new();
     private volatile ReplicaReader? reached;
     private volatile bool hasFailed,
         isAbandoned;
     private List<ReplicaRange>? gathered;
-    private Task<TailResponse?> last = Task.FromResult<TailResponse?>(null);
+    private Task<ReplicaRecords[]?> last = Task.FromResult<ReplicaRecords[]?>(null);
     private long lastProbed;
 
     /// <summary>Gets the node id.</summary>
@@ -54,7 +46,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     {
         for (int i = 0; i < probes.Count; i++)
         {
-            (ReplicaReader reader, Task<TailResponse?> answer) = probes[i];
+            (ReplicaReader reader, Task<ReplicaRecords[]?> answer) = probes[i];
             if (!answer.IsCompleted)
                 continue;
             lastProbed = scheduler.Time.GetTimestamp();
@@ -72,28 +64,27 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         lastProbed = scheduler.Time.GetTimestamp();
         probes.Add(Send(connect()));
 
-        (ReplicaReader, Task<TailResponse?>) Send(ReplicaReader reader)
+        (ReplicaReader, Task<ReplicaRecords[]?>) Send(ReplicaReader reader)
         {
-            Task<TailResponse?> answer = ReadAsync(reader, []);
+            Task<ReplicaRecords[]?> answer = ReadAsync(reader, []);
             _ = ReportAsync(answer);
             return (reader, answer);
         }
 
-        async Task ReportAsync(Task<TailResponse?> answer)
+        async Task ReportAsync(Task<ReplicaRecords[]?> answer)
         {
             if (await answer is not null)
                 answered();
         }
     }
 
-    /// <summary>Asks about one log.</summary>
-    /// <returns>The answer, and whether the response would have had records if there were any; null if there is none.</returns>
-    public async Task<(ReplicaRecords Read, bool HadRoom)?> AskAsync(ReplicaRange range, TailLimits limits, CancellationToken cancellation)
+    /// <summary>Asks about one log. Returns null if there is no answer.</summary>
+    public async Task<ReplicaRecords?> AskAsync(ReplicaRange range, TailLimits limits, CancellationToken cancellation)
     {
         if (reached is not { } reader)
             return null;
         int index;
-        Task<TailResponse?> response;
+        Task<ReplicaRecords[]?> response;
         lock (gate)
         {
             if (gathered is null)
@@ -102,7 +93,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
             gathered.Add(range);
         }
 
-        return await response is { } all ? (all.Results[index], all.HadRoom) : null;
+        return (await response)?[index];
     }
 
     /// <summary>Closes the connections.</summary>
@@ -113,7 +104,12 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
             await reader.CloseAsync();
     }
 
-    private async Task<TailResponse?> SendAfterAsync(Task before, ReplicaReader reader, TailLimits limits, CancellationToken cancellation)
+    private async Task<ReplicaRecords[]?> SendAfterAsync(
+        Task before,
+        ReplicaReader reader,
+        TailLimits limits,
+        CancellationToken cancellation
+    )
     {
         // Always yields, so that the caller has left the lock, and other logs can join the request.
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -122,7 +118,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
             (ranges, gathered) = ([.. gathered!], null);
         if (isAbandoned)
             return null;
-        Task<TailResponse?> answer = ReadAsync(reader, ranges);
+        Task<ReplicaRecords[]?> answer = ReadAsync(reader, ranges);
         while (!await answer.EndsWithinAsync(Tick, scheduler))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -137,11 +133,11 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         return await answer;
     }
 
-    private async Task<TailResponse?> ReadAsync(ReplicaReader reader, ReplicaRange[] ranges)
+    private async Task<ReplicaRecords[]?> ReadAsync(ReplicaReader reader, ReplicaRange[] ranges)
     {
         try
         {
-            var response = new TailResponse(await reader.ReadWithStartsAsync(ranges));
+            ReplicaRecords[] response = await reader.ReadWithStartsAsync(ranges);
             Note(null);
             return response;
         }

@@ -26,7 +26,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
 {
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
-    private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
+    private readonly Dictionary<int, (ReplicaRange Range, Task<ReplicaRecords?> Answer)> asked = [];
 
     // The epochs that an eligible replica has for the damaged end.
     private readonly List<EpochStart> offeredEpochs = [];
@@ -100,9 +100,9 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
                 return RepairRead.Unreachable("it has not answered yet");
             }
 
-            if (await question.Answer is not var (answer, hadRoom))
+            if (await question.Answer is not { } answer)
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
-            (TailVerdict verdict, ReplicaRecords read) = await JudgeAsync(source.Broker, next.From, answer, hadRoom);
+            (TailVerdict verdict, ReplicaRecords read) = await JudgeAsync(source.Broker, next.From, answer);
             if (verdict.Action == TailAction.Append)
                 verdict = verdict with { Action = await CheckHistoryAsync(source, read, cancellation) };
             if (CarryOut(verdict, source, read) is { } result)
@@ -112,11 +112,11 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
     }
 
-    private async Task<(TailVerdict, ReplicaRecords)> JudgeAsync(int broker, long from, ReplicaRecords answer, bool hadRoom)
+    private async Task<(TailVerdict, ReplicaRecords)> JudgeAsync(int broker, long from, ReplicaRecords answer)
     {
-        bool beginsLater = TailDecision.BeginsLater(tail.Facts, tail.AnswerOf(broker, from, answer, hadRoom));
-        ReplicaRecords read = beginsLater ? answer : await CompleteAsync(answer, broker, hadRoom);
-        TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(broker, from, read, hadRoom));
+        bool beginsLater = TailDecision.BeginsLater(tail.Facts, tail.AnswerOf(broker, from, answer));
+        ReplicaRecords read = beginsLater ? answer : await CompleteAsync(answer, broker);
+        TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(broker, from, read));
         tail.Note(broker, verdict, read);
         if (beginsLater)
             return (verdict, read);
@@ -191,9 +191,9 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             var start = new EpochStart(LeaderEpoch.None, from);
             if (epoch > 0)
             {
-                var reply = await source.AskAsync(question with { LastEpoch = epoch - 1 }, limits, cancellation);
-                if (reply?.Read.Divergence is not { } end)
-                    return reply?.Read.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange ? TailAction.Skip : TailAction.AskAgain;
+                ReplicaRecords? reply = await source.AskAsync(question with { LastEpoch = epoch - 1 }, limits, cancellation);
+                if (reply?.Divergence is not { } end)
+                    return reply?.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange ? TailAction.Skip : TailAction.AskAgain;
                 start = end;
             }
 
@@ -218,9 +218,9 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     {
         PartitionLog log = tail.Log;
         LastBatch? last = await LastBatch.ReadAsync(log, threads);
-        while (last is not null && !limits.IsTimeOver && await source.AskAsync(last.Range, limits, cancellation) is var (answer, hadRoom))
+        while (last is not null && !limits.IsTimeOver && await source.AskAsync(last.Range, limits, cancellation) is { } answer)
         {
-            HistoryVerdict verdict = last.Judge(answer, hadRoom);
+            HistoryVerdict verdict = last.Judge(answer);
             if (verdict is HistoryVerdict.Same or HistoryVerdict.Other)
                 return verdict == HistoryVerdict.Other;
             if (verdict == HistoryVerdict.Unknown || answer.Error != ErrorCode.None)
@@ -232,14 +232,14 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
         return false;
     }
 
-    private async Task<ReplicaRecords> CompleteAsync(ReplicaRecords read, int broker, bool hadRoom)
+    private async Task<ReplicaRecords> CompleteAsync(ReplicaRecords read, int broker)
     {
         // Apache Kafka does not name the leader, and answers only when it is registered.
         if (tail.Registration.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
             read = read with { LeadsIn = tail.Epoch };
         read = tail.WithDivergenceAtStart(read);
         // Each of the two may have what the other has lost.
-        bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
+        bool isAtEnd = read is { HadRoom: true, Error: ErrorCode.None, Divergence: null, LeadsIn: null };
         (PartitionLog log, ReadOnlyMemory<byte> own) = (tail.Log, default);
         if (log.HasBehindHole() && (isAtEnd || read.Error == ErrorCode.CorruptMessage))
             await threads.RunAsync(log.Directory.Path, () => own = log.ReadBehindHole(log.LogEndOffset, tail.LastEpoch));
