@@ -281,12 +281,12 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         {
             // The volume may be full for a while.
             while (await scheduler.ComputeOn(log.Directory.Path, log.PersistLogStart) == ErrorCode.KafkaStorageError)
-                if (log.Directory.IsOffline || followed.IsRemoved || !await followed.Fetcher!.PauseAsync(NextTurn.After(LogStartRetry)))
+                if (log.Directory.IsOffline || followed.IsRemoved || !await followed.Fetcher.PauseAsync(NextTurn.After(LogStartRetry)))
                     break;
             followed.IsSavingStart = false;
             // The call reads whether the fetcher waits. Without the barrier, it may read that before others see the change above.
             Interlocked.MemoryBarrier();
-            followed.Fetcher?.Flushed(followed);
+            followed.Fetcher.Flushed(followed);
         });
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Replication;
@@ -8,11 +9,7 @@ internal static class FetcherNumbers
     /// <summary>Returns the number of the fetcher for a partition.</summary>
     public static int Of(TopicPartition partition, int fetchers)
     {
-        int hash = 0;
-        // Java's String.hashCode.
-        foreach (char c in partition.Topic)
-            hash = unchecked(31 * hash + c);
-        hash = unchecked(31 * hash + partition.Partition);
+        int hash = unchecked(31 * JavaMapOrder.HashOf(partition.Topic) + partition.Partition);
         return (hash == int.MinValue ? 0 : Math.Abs(hash)) % fetchers;
     }
 }

@@ -122,8 +122,8 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>Gets or sets the fetcher that copies the partition, and is told when a new start is durable.</summary>
-    public ReplicaFetcher? Fetcher { get; set; }
+    /// <summary>Gets the fetcher that copies the partition, and is told when a new start is durable.</summary>
+    public required ReplicaFetcher Fetcher { get; init; }
 
     /// <summary>Gets whether all records are durable.</summary>
     public bool IsFlushed => partition.Log.FlushedOffset >= partition.Log.LogEndOffset;

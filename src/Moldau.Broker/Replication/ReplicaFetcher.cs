@@ -1,3 +1,4 @@
+using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Client;
@@ -51,14 +52,23 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private readonly FetchPacing pacing = new();
     private readonly List<NextFetch> ready = [];
     private readonly ResponseBuffer buffer = new();
+    private readonly RecentRate requestRate = new(services.Scheduler.Time);
     private readonly WarningLimiter warnings = new(services.Scheduler.Time, Limits.RepeatedWarning),
         paceNotices = new(services.Scheduler.Time, Limits.RepeatedWarning);
     private long expeditedMs;
     private volatile bool isPolling,
         isExpedited;
 
-    /// <summary>Gets what the fetcher has fetched.</summary>
-    public FetcherStatistics Statistics { get; } = new(leader.Name, services.Scheduler.Time);
+    /// <inheritdoc cref="LeaderConnection.Name"/>
+    public string ClientId => leader.Name;
+
+    /// <summary>Gets the number of fetches so far. Metrics read the counts on any thread.</summary>
+    public long Requests { get; private set; }
+
+    /// <summary>Gets the bytes of the records that were fetched so far.</summary>
+    public long Bytes { get; private set; }
+
+    public double RequestsPerSecond => requestRate.Of(Requests);
 
     /// <summary>Gets the number of partitions.</summary>
     public int Count => partitions.Count;
@@ -72,7 +82,6 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
 
     public void Add(FollowedPartition partition)
     {
-        partition.Fetcher = this;
         partitions.Add(partition);
         changed.Set();
     }
@@ -201,7 +210,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         pacing.Answered(services.NowMs - sentMs, mayHaveWaited: maxWaitMs > 0);
         if (!partitions.AreFlushing)
             pacing.FlushBegan(services.NowMs);
-        Statistics.Requests++;
+        Requests++;
         return response;
     }
 
@@ -304,7 +313,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             followed.Lag = Math.Max(0, data.HighWatermark - followed.Partition.Log.LogEndOffset);
         services.Throttle.Record(followed.Partition.Name, data.Records.Length);
         followed.Partition.Traffic.Replicated(data.Records.Length);
-        Statistics.Bytes += data.Records.Length;
+        Bytes += data.Records.Length;
         Pace(followed, data.Records.Length, endBefore);
     }
 

@@ -24,8 +24,8 @@ internal sealed class ReplicaFetcherPool(
     // The publisher may still run while the node stops.
     private readonly Lock gate = new();
     private readonly Dictionary<(BrokerId Leader, int Number), ReplicaFetcher> fetchers = [];
-    private readonly Dictionary<ReplicaKey, (FollowedPartition Partition, ReplicaFetcher Fetcher)> followed = [];
-    private readonly ConcurrentDictionary<PartitionLog, (FollowedPartition Partition, ReplicaFetcher Fetcher)> byLog = [];
+    private readonly Dictionary<ReplicaKey, FollowedPartition> followed = [];
+    private readonly ConcurrentDictionary<PartitionLog, FollowedPartition> byLog = [];
     private readonly HashSet<ReplicaFetcher> grown = [];
     private readonly List<Task> stopping = [];
     private volatile MetadataImage metadata = MetadataImage.Empty;
@@ -38,14 +38,10 @@ internal sealed class ReplicaFetcherPool(
     public MetadataImage Image => metadata;
 
     /// <summary>Gets the partitions that this node follows. Any thread may read them.</summary>
-    public IEnumerable<FollowedPartition> Followed => byLog.Values.Select(static entry => entry.Partition);
+    public IEnumerable<FollowedPartition> Followed => byLog.Values;
 
-    /// <summary>Gets the number of fetchers that have ended because of a bug. Any thread may read it.</summary>
-    public int DeadCount => byLog.Values.Select(static entry => entry.Fetcher).Distinct().Count(static fetcher => fetcher.HasFailed);
-
-    /// <summary>Gets the counts of the present fetchers. Any thread may read them.</summary>
-    public IEnumerable<FetcherStatistics> Statistics =>
-        byLog.Values.Select(static entry => entry.Fetcher.Statistics).DistinctBy(static each => each.Name);
+    /// <summary>Gets the fetchers that have partitions. Any thread may read them.</summary>
+    public IEnumerable<ReplicaFetcher> Fetchers => Followed.Select(static each => each.Fetcher).DistinctBy(static each => each.ClientId);
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
@@ -72,8 +68,8 @@ internal sealed class ReplicaFetcherPool(
     /// <summary>Tells the fetcher of a log that it was flushed.</summary>
     public void LogFlushed(PartitionLog log)
     {
-        if (byLog.TryGetValue(log, out (FollowedPartition Partition, ReplicaFetcher Fetcher) entry))
-            entry.Fetcher.Flushed(entry.Partition);
+        if (byLog.TryGetValue(log, out FollowedPartition? partition))
+            partition.Fetcher.Flushed(partition);
     }
 
     /// <summary>
@@ -137,26 +133,26 @@ internal sealed class ReplicaFetcherPool(
         FollowerPosition? position = partitions.TryGet(key.TopicId, key.Partition, out HostedPartition? hosted)
             ? hosted.Follower.FollowerPosition
             : null;
-        if (followed.TryGetValue(key, out (FollowedPartition Partition, ReplicaFetcher Fetcher) current))
+        if (followed.TryGetValue(key, out FollowedPartition? current))
         {
-            if (position is { } same && current.Partition.Partition == hosted && current.Partition.Epoch == same.LeaderEpoch)
+            if (position is { } same && current.Partition == hosted && current.Epoch == same.LeaderEpoch)
                 return;
-            Remove(current.Partition, current.Fetcher);
+            Remove(current);
         }
 
         if (position is not { } next)
             return;
-        var partition = new FollowedPartition(hosted!, next.Leader, next.LeaderEpoch)
+        int number = FetcherNumbers.Of(hosted!.Name, spread) + (demotions.Covers(nodeId, hosted.Log.Directory.Id) ? spread : 0);
+        var partition = new FollowedPartition(hosted, next.Leader, next.LeaderEpoch)
         {
+            Fetcher = FetcherOf(next.Leader, number),
             CanAskLeader = metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
         };
-        partition.MustAskLeader = partition.CanAskLeader && next.LeaderEpoch > 0 && (!hosted!.IsHistoryUnknown || partition.HasOnlyStart);
-        int number = FetcherNumbers.Of(hosted!.Name, spread) + (demotions.Covers(nodeId, hosted.Log.Directory.Id) ? spread : 0);
-        ReplicaFetcher fetcher = FetcherOf(next.Leader, number);
-        followed.Add(key, (partition, fetcher));
-        byLog[hosted.Log] = (partition, fetcher);
-        fetcher.Add(partition);
-        grown.Add(fetcher);
+        partition.MustAskLeader = partition.CanAskLeader && next.LeaderEpoch > 0 && (!hosted.IsHistoryUnknown || partition.HasOnlyStart);
+        followed.Add(key, partition);
+        byLog[hosted.Log] = partition;
+        partition.Fetcher.Add(partition);
+        grown.Add(partition.Fetcher);
     }
 
     // Once for all partitions of a change.
@@ -167,20 +163,20 @@ internal sealed class ReplicaFetcherPool(
         grown.Clear();
     }
 
-    private void Remove(FollowedPartition partition, ReplicaFetcher fetcher)
+    private void Remove(FollowedPartition partition)
     {
         followed.Remove(partition.Key);
         byLog.TryRemove(partition.Partition.Log, out _);
-        fetcher.Remove(partition);
+        partition.Fetcher.Remove(partition);
     }
 
     // The number of fetchers can be changed while the node runs.
     private void SpreadAgain()
     {
         spread = fetchersPerLeader();
-        foreach ((FollowedPartition partition, ReplicaFetcher fetcher) in followed.Values.ToArray())
+        foreach (FollowedPartition partition in followed.Values.ToArray())
         {
-            Remove(partition, fetcher);
+            Remove(partition);
             Update(partition.Key);
         }
     }
@@ -193,9 +189,7 @@ internal sealed class ReplicaFetcherPool(
         if (demotions == before)
             return;
         ReplicaKey[] keys = [.. followed.Keys];
-        foreach (
-            LogDirectory directory in followed.Values.Select(static each => each.Partition.Partition.Log.Directory).Distinct().ToArray()
-        )
+        foreach (LogDirectory directory in followed.Values.Select(static each => each.Partition.Log.Directory).Distinct().ToArray())
         {
             if (demotions.Covers(nodeId, directory.Id) != before.Covers(nodeId, directory.Id))
                 ReplaceFetchersOf(directory);
@@ -206,19 +200,12 @@ internal sealed class ReplicaFetcherPool(
 
     private void ReplaceFetchersOf(LogDirectory directory)
     {
-        ReplicaFetcher[] caught =
+        HashSet<ReplicaFetcher> caught =
         [
-            .. followed
-                .Values.Where(entry => entry.Partition.Partition.Log.Directory == directory)
-                .Select(static entry => entry.Fetcher)
-                .Distinct(),
+            .. from each in followed.Values where each.Partition.Log.Directory == directory select each.Fetcher,
         ];
-        foreach ((FollowedPartition partition, ReplicaFetcher fetcher) in followed.Values.ToArray())
-        {
-            if (caught.Contains(fetcher))
-                Remove(partition, fetcher);
-        }
-
+        foreach (FollowedPartition partition in followed.Values.Where(each => caught.Contains(each.Fetcher)).ToArray())
+            Remove(partition);
         StopIdleFetchers();
     }
 

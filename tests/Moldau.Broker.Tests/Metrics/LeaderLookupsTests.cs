@@ -82,7 +82,7 @@ public sealed class LeaderLookupsTests
             leader => new LeaderConnection(
                 leader,
                 0,
-                ReplicaFetcherOptions.From(world.Node.Context.Options),
+                new ReplicaFetcherOptions(world.Node.Context.Options),
                 () => world.Node.Services.Metadata.Image,
                 static () => -1,
                 world.World.Driver.Transport,

@@ -16,7 +16,7 @@ public sealed class FollowedPartitionsTests
             log.Scheduler.Time
         );
         var partitions = new FetchablePartitions(countsFlushedOnly: true, throttles.Follower, static () => 0);
-        var followed = new FollowedPartition(log.Partition, new BrokerId(2), new LeaderEpoch(1));
+        var followed = new FollowedPartition(log.Partition, new BrokerId(2), new LeaderEpoch(1)) { Fetcher = null! };
         partitions.Add(followed);
         log.Append("a");
         partitions.AwaitFlush(followed, isRequested: true);

@@ -103,7 +103,7 @@ public sealed class FreshCopyTests
     }
 
     private static FollowedPartition Follow(LedPartition log) =>
-        new(log.Partition, log.Partition.Leadership.Leader, log.Partition.Leadership.Epoch);
+        new(log.Partition, log.Partition.Leadership.Leader, log.Partition.Leadership.Epoch) { Fetcher = null! };
 
     private static byte[] At(long offset, int epoch = 1)
     {

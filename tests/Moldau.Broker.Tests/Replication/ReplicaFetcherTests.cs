@@ -72,10 +72,9 @@ public sealed class ReplicaFetcherTests
                     inline,
                     NullLogger.Instance
                 );
-                FollowedPartition[] partitions = [Follow(store, inline, 0), Follow(store, inline, 1)];
-                partitions[0].IsSavingStart = true;
-                var throttles = new ReplicationThrottleUpdater(1, NodeOptions.Parse([new("node.id", "1")]).Values, world.Scheduler.Time);
-                var options = new ReplicaFetcherOptions(1, "PLAINTEXT", CountsFlushedOnly: true);
+                var node = NodeOptions.Parse([new("node.id", "1")]);
+                var throttles = new ReplicationThrottleUpdater(1, node.Values, world.Scheduler.Time);
+                var options = new ReplicaFetcherOptions(node);
                 var services = new FollowerServices(
                     options,
                     throttles.Follower,
@@ -98,6 +97,8 @@ public sealed class ReplicaFetcherTests
                     world.Scheduler
                 );
                 var fetcher = new ReplicaFetcher(leader, services);
+                FollowedPartition[] partitions = [Follow(store, inline, fetcher, 0), Follow(store, inline, fetcher, 1)];
+                partitions[0].IsSavingStart = true;
                 var events = new LogEvents(new PartitionTable(), new TopicPartition("none", 0), static _ => { }, NullLogger.Instance);
                 events.PartitionFlushed += _ =>
                 {
@@ -137,7 +138,7 @@ public sealed class ReplicaFetcherTests
         fetcher.Flushed(partition);
     }
 
-    private static FollowedPartition Follow(LogStore store, ManualScheduler scheduler, int number)
+    private static FollowedPartition Follow(LogStore store, ManualScheduler scheduler, ReplicaFetcher fetcher, int number)
     {
         var name = new TopicPartition("t", number);
         var replication = new ReplicationServices(new PublishedBrokers(new MetadataCache()), static (_, _) => { }, scheduler.Time, 1000);
@@ -160,7 +161,7 @@ public sealed class ReplicaFetcherTests
                 PartitionEpoch = 0,
             }
         );
-        return new FollowedPartition(partition, new BrokerId(2), new LeaderEpoch(0));
+        return new FollowedPartition(partition, new BrokerId(2), new LeaderEpoch(0)) { Fetcher = fetcher };
     }
 
     private static MetadataImage ImageOf((string Host, int Port) leader)

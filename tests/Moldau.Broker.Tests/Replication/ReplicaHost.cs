@@ -79,7 +79,7 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                 process.Scheduler,
                 logger
             );
-            ReplicaFetcherOptions replication = ReplicaFetcherOptions.From(options);
+            var replication = new ReplicaFetcherOptions(options);
             throttles = new ReplicationThrottleUpdater(id, options.Values, process.Scheduler.Time);
             var services = new FollowerServices(
                 replication,

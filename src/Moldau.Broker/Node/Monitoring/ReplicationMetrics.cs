@@ -5,21 +5,23 @@ using static Moldau.Broker.Metrics.MetricFamily;
 namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>Measures the partitions that this node follows.</summary>
-internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
+internal sealed class ReplicationMetrics(ReplicaFetcherPool pool)
 {
     private const string Prefix = "kafka.server.ReplicaFetcherManager.";
 
     public IEnumerable<MetricFamily> Create() =>
         [
             OfReplica("MaxLag", "{record}", "Largest number of committed records that a follower on this node does not have.", () =>
-                fetchers.Followed.Select(static one => one.Lag).Append(0).Max()
+                pool.Followed.Select(static one => one.Lag).Append(0).Max()
             ),
             OfReplica("FailedPartitionsCount", "{partition}", "Followers that cannot apply what their leader sends.", () =>
-                fetchers.Followed.Count(static one => one.IsFailed)
+                pool.Followed.Count(static one => one.IsFailed)
             ),
-            OfReplica("DeadThreadCount", "{fetcher}", "Fetchers that have ended unexpectedly.", () => fetchers.DeadCount),
+            OfReplica("DeadThreadCount", "{fetcher}", "Fetchers that have ended unexpectedly.", () =>
+                pool.Fetchers.Count(static each => each.HasFailed)
+            ),
             OfReplica("MinFetchRate", "{request}", "Fetches per second of the slowest fetcher; 0 if there is none.", () =>
-                fetchers.Statistics.Select(static each => each.RequestsPerSecond).DefaultIfEmpty().Min()
+                pool.Fetchers.Select(static each => each.RequestsPerSecond).DefaultIfEmpty().Min()
             ),
             OfFetcher("RequestsPerSec", "{request}", "Fetches of followers, by leader.", static each => each.Requests),
             OfFetcher("BytesPerSec", "By", "Bytes of records that followers have fetched, by leader.", static each => each.Bytes),
@@ -35,15 +37,15 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
     private static MetricFamily OfReplica(string name, string unit, string help, Func<double> value) =>
         Gauge(Prefix + name, unit, help, sink => sink.Add(value(), [new("clientId", "Replica"), new("clientid", "Replica")]));
 
-    private MetricFamily OfFetcher(string name, string unit, string help, Func<FetcherStatistics, double?> value) =>
+    private MetricFamily OfFetcher(string name, string unit, string help, Func<ReplicaFetcher, double?> value) =>
         Counter($"kafka.server.FetcherStats.{name}", unit, help, sink =>
-            sink.AddEach(fetchers.Statistics, value, "clientId", static each => each.Name)
+            sink.AddEach(pool.Fetchers, value, "clientId", static each => each.ClientId)
         );
 
     private void AddLags(MetricSink sink)
     {
         foreach (
-            FollowedPartition followed in fetchers
+            FollowedPartition followed in pool
                 .Followed.OrderBy(static one => one.Partition.Name.Topic, StringComparer.Ordinal)
                 .ThenBy(static one => one.Partition.Name.Partition)
         )

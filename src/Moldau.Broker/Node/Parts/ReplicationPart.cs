@@ -31,7 +31,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     /// <summary>Creates the sources for one loop of repairs. A source is used by one caller at a time.</summary>
     public RepairSources NewRepairSources() => new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler);
 
-    private ReplicaFetcherOptions Options => ReplicaFetcherOptions.From(node.Options) with { Security = () => node.PeerSecurity.ToBrokers };
+    private ReplicaFetcherOptions Options => new(node.Options) { Security = () => node.PeerSecurity.ToBrokers };
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [Throttles, fetchers!];
 
