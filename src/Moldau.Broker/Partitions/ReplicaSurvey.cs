@@ -44,7 +44,7 @@ internal sealed class ReplicaSurvey(LogStore store, IReplicaBackup? backup, int 
     public bool IsDirectoryGone(PartitionRegistration known) =>
         known.DirectoryOf(nodeId) is { } id && id != Uuid.UnassignedDirectory && id != Uuid.MigratingDirectory && Assigned(known) is null;
 
-    /// <summary>Returns whether a replica has been given up for lack of space (<see cref="ReplicaSuspension"/>), and still lacks it.</summary>
+    /// <summary>Returns whether a replica has been suspended for lack of space, and still lacks it.</summary>
     public bool IsSuspended(PartitionRegistration known, PartitionLog log) =>
         known.DirectoryOf(nodeId) == Uuid.LostDirectory && !log.CanStoreRecords;
 

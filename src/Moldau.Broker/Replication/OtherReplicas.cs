@@ -8,8 +8,11 @@ using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;
 
-/// <summary>Asks other brokers about their replicas, with requests that Apache Kafka answers too. Used by one caller at a time.</summary>
-internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IScheduler scheduler) : IOtherReplicas
+/// <summary>
+/// Asks other brokers about their replicas, with requests that Apache Kafka answers too. A broker that does not answer in time yields an
+/// empty result. Used by one caller at a time.
+/// </summary>
+internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IScheduler scheduler)
 {
     // Both DescribeLogDirs (KIP-827) and ListOffsets have all that is needed in this version.
     private const short Highest = 5;
@@ -19,7 +22,7 @@ internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IS
 
     private readonly SortedDictionary<int, LeaderConnection> connections = [];
 
-    /// <inheritdoc/>
+    /// <summary>Returns those of some partitions whose replica on a broker has room for records.</summary>
     public async Task<IReadOnlySet<TopicPartition>> FindRoomAsync(BrokerId broker, IEnumerable<TopicPartition> partitions)
     {
         var request = new DescribeLogDirsRequest { Topics = [] };
@@ -35,7 +38,7 @@ internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IS
         ).ToHashSet();
     }
 
-    /// <inheritdoc/>
+    /// <summary>Returns the log start offsets of those of some partitions that a broker leads in the given epochs.</summary>
     public async Task<Dictionary<TopicPartition, long>> FindStartsAsync(
         BrokerId leader,
         IEnumerable<(TopicPartition Name, int Epoch)> partitions

@@ -1,4 +1,3 @@
-using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 
 namespace Moldau.Broker.Node.Parts;

@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
-namespace Moldau.Broker.Partitions;
+namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Suspends replicas while their log directory cannot store records, because its volume is full or does not answer. The controller is told
@@ -30,7 +31,7 @@ internal sealed class ReplicaSuspension(
     PartitionTable partitions,
     DirectoryAssignments assignments,
     MetadataCache metadata,
-    IOtherReplicas peers,
+    OtherReplicas peers,
     int nodeId,
     IScheduler scheduler,
     ILogger logger
@@ -52,10 +53,9 @@ internal sealed class ReplicaSuspension(
     private bool HasWork =>
         store.Directories.Any(static directory => !directory.IsOffline && !directory.CanStoreRecords)
         || Suspended(metadata.Image).Any()
-        || Hosted(metadata.Image).Any(replica => HandsOver(replica.Partition, replica.Registration));
+        || Hosted(metadata.Image).Any(HandsOver);
 
-    private bool HandsOver(HostedPartition partition, PartitionRegistration registration) =>
-        partition.Damage.WantsOtherLeader && registration.Leader == nodeId;
+    private bool HandsOver(Replica replica) => replica.Partition.Damage.WantsOtherLeader && replica.Registration.Leader == nodeId;
 
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
@@ -76,14 +76,14 @@ internal sealed class ReplicaSuspension(
         return NextTurn.After(CheckInterval);
     }
 
-    private IEnumerable<(HostedPartition Partition, PartitionRegistration Registration)> Hosted(MetadataImage image) =>
+    private IEnumerable<Replica> Hosted(MetadataImage image) =>
         from partition in partitions.All
         where !partition.Log.Directory.IsOffline && partition.Log.Directory.Id != Uuid.Zero
         let registration = image.Topics.Partition(partition.TopicId, partition.Name.Partition)
         where registration is not null
-        select (partition, registration);
+        select new Replica(partition, registration);
 
-    private IEnumerable<(HostedPartition Partition, PartitionRegistration Registration)> Suspended(MetadataImage image) =>
+    private IEnumerable<Replica> Suspended(MetadataImage image) =>
         Hosted(image).Where(replica => replica.Registration.DirectoryOf(nodeId) == Uuid.LostDirectory);
 
     // A partition without a leader needs every replica that has its records, also one that cannot store more.
@@ -103,11 +103,9 @@ internal sealed class ReplicaSuspension(
     // A suspended replica does not fetch, but needs the log start of its leader to free space.
     private async Task FollowStartsAsync(MetadataImage image)
     {
-        foreach (
-            IGrouping<int, (HostedPartition Partition, PartitionRegistration Registration)> led in Suspended(image)
-                .Where(static replica => replica.Registration.HasLeader && replica.Partition.Log.Directory.IsFull)
-                .GroupBy(static replica => replica.Registration.Leader)
-        )
+        IEnumerable<Replica> full = Suspended(image)
+            .Where(static each => each.Registration.HasLeader && each.Partition.Log.Directory.IsFull);
+        foreach (IGrouping<int, Replica> led in full.GroupBy(static each => each.Registration.Leader))
         {
             Dictionary<TopicPartition, long> starts = await peers.FindStartsAsync(
                 new BrokerId(led.Key),
@@ -134,34 +132,31 @@ internal sealed class ReplicaSuspension(
 
     private async Task SuspendAsync(MetadataImage image, CancellationToken stopped)
     {
-        (HostedPartition Partition, PartitionRegistration Registration)[] stuck =
+        List<Replica> stuck =
         [
-            .. Hosted(image)
-                .Where(replica =>
-                    (!replica.Partition.Log.CanStoreRecords || HandsOver(replica.Partition, replica.Registration))
-                    && replica.Registration.HasLeader
-                    && replica.Registration.Isr.Contains(nodeId)
-                    && replica.Registration.Isr.Length > 1
-                ),
+            .. from replica in Hosted(image)
+            where !replica.Partition.Log.CanStoreRecords || HandsOver(replica)
+            where replica.Registration is { HasLeader: true, Isr: { Length: > 1 } isr } && isr.Contains(nodeId)
+            select replica,
         ];
-        if (stuck.Length == 0)
+        if (stuck.Count == 0)
             return;
         Dictionary<int, IReadOnlySet<TopicPartition>> room = await FindRoomAsync(stuck);
         int count = 0;
-        List<(HostedPartition Partition, PartitionRegistration Registration)> waiting = [.. stuck];
-        do waiting.RemoveAll(replica => TrySuspend(replica.Partition, replica.Registration));
-        while (waiting.Count > 0 && await Scheduler.PauseAsync(LeaderHandOver.Poll, stopped));
+        do stuck.RemoveAll(TrySuspend);
+        while (stuck.Count > 0 && await Scheduler.PauseAsync(LeaderHandOver.Poll, stopped));
         if (count > 0)
             logger.ReplicasSuspended(count);
 
         // Returns false while a leader waits for its followers. The reason may have ended meanwhile.
-        bool TrySuspend(HostedPartition partition, PartitionRegistration registration)
+        bool TrySuspend(Replica replica)
         {
+            (HostedPartition partition, PartitionRegistration registration) = replica;
             // The wait also ends when a follower fails and leaves the ISR. That follower cannot take over.
             PartitionRegistration latest =
                 partition.Applied is { } applied && applied.PartitionEpoch > registration.PartitionEpoch ? applied : registration;
             int others = latest.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
-            bool resigns = others > 0 && HandsOver(partition, registration),
+            bool resigns = others > 0 && HandsOver(replica),
                 leaves =
                     others >= Math.Clamp(partition.Replicas.MinInSyncReplicas, 1, registration.Replicas.Length)
                     && !partition.Log.CanStoreRecords;
@@ -175,9 +170,7 @@ internal sealed class ReplicaSuspension(
         }
     }
 
-    private async Task<Dictionary<int, IReadOnlySet<TopicPartition>>> FindRoomAsync(
-        (HostedPartition Partition, PartitionRegistration Registration)[] stuck
-    )
+    private async Task<Dictionary<int, IReadOnlySet<TopicPartition>>> FindRoomAsync(List<Replica> stuck)
     {
         (int Broker, Task<IReadOnlySet<TopicPartition>> Found)[] asked =
         [
@@ -192,4 +185,6 @@ internal sealed class ReplicaSuspension(
             room[broker] = await found;
         return room;
     }
+
+    private readonly record struct Replica(HostedPartition Partition, PartitionRegistration Registration);
 }
