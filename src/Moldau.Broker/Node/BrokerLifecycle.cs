@@ -7,6 +7,7 @@ using Moldau.Broker.Recovery.Starting;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Demoting;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -21,12 +22,12 @@ namespace Moldau.Broker.Node;
 /// <param name="node">The node.</param>
 /// <param name="controller">The channel to the controller.</param>
 /// <param name="directories">Returns the log directories.</param>
-/// <param name="moved">Finds replicas of which the controller does not know yet that they were moved.</param>
+/// <param name="partitions">The partitions on this node.</param>
 internal sealed class BrokerLifecycle(
     NodeContext node,
     IControllerChannel controller,
     Func<IReadOnlyList<LogDirectory>> directories,
-    MovedReplicas moved
+    PartitionTable partitions
 ) : BackgroundLoop(node.Scheduler, "heartbeat")
 {
     /// <summary>
@@ -273,12 +274,16 @@ internal sealed class BrokerLifecycle(
     {
         Uuid[] failed = [.. offline.Where(settled.Add)];
         if (failed.Length > 0)
-            await node.Metadata.HoldsWithinAsync(
-                image => !failed.Any(directory => moved.AnyFrom(directory, image)),
-                MoveReport,
-                node.Scheduler
-            );
+            await node.Metadata.HoldsWithinAsync(image => !failed.Any(each => HasMovedFrom(each, image)), MoveReport, node.Scheduler);
     }
+
+    // Returns whether the metadata has replicas in a directory whose logs are in another one that is online.
+    private bool HasMovedFrom(Uuid directory, MetadataImage image) =>
+        partitions.All.Any(partition =>
+            partition.Log.Directory is { IsOffline: false } current
+            && current.Id != directory
+            && image.Topics.Partition(partition.TopicId, partition.Name.Partition)?.DirectoryOf(node.Options.NodeId) == directory
+        );
 
     // Before metadata.version 3.7-IV2, registrations had no directories. After an upgrade the controller would not elect other leaders for
     // the partitions in a failed one. The broker keeps its epoch.

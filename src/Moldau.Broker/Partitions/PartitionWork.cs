@@ -1,5 +1,4 @@
 using Moldau.Broker.Scheduling;
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
 
@@ -38,13 +37,5 @@ internal static class PartitionWork
         if (result is null)
             await partition.RunBlockingAsync(threads, () => result = examine(true));
         return result!.Value;
-    }
-
-    /// <summary>Makes the log start durable, and removes the segments below it.</summary>
-    public static async Task<ErrorCode> PersistLogStartAsync(this IPartition partition, DirectoryThreads threads)
-    {
-        ErrorCode error = ErrorCode.None;
-        await partition.RunBlockingAsync(threads, () => error = partition.Writer.PersistLogStart());
-        return error;
     }
 }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node;
-using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tests.Controllers;
 using Moldau.Protocol;
@@ -221,7 +220,7 @@ public sealed class FailureReportTests
                 context,
                 new ScriptedController(AnswerAsync),
                 () => node.Services.Store.Directories,
-                new MovedReplicas(node.Services.Partitions, 1)
+                node.Services.Partitions
             );
             await lifecycle.StartAsync(new BrokerRegistrationRequest(), TestContext.Current.CancellationToken);
             return lifecycle;

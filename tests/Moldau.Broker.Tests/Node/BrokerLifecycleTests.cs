@@ -47,7 +47,7 @@ public sealed class BrokerLifecycleTests
                     (IRequest _) => answers ? Task.FromResult<IResponse?>(refused) : new TaskCompletionSource<IResponse?>().Task
                 ),
                 () => [],
-                new MovedReplicas(new PartitionTable(), 1)
+                new PartitionTable()
             );
             DateTimeOffset began = scheduler.Time.GetUtcNow();
             NodeStartException failure = await Assert.ThrowsAsync<NodeStartException>(() =>
@@ -81,7 +81,7 @@ public sealed class BrokerLifecycleTests
                         ? new BrokerHeartbeatResponse { IsFenced = false }
                         : new BrokerRegistrationResponse { BrokerEpoch = -1 }
             );
-            var lifecycle = new BrokerLifecycle(node, controller, () => [], new MovedReplicas(new PartitionTable(), 1));
+            var lifecycle = new BrokerLifecycle(node, controller, () => [], new PartitionTable());
             using var cancelled = new CancellationTokenSource();
             Task start = lifecycle.StartAsync(new BrokerRegistrationRequest(), cancelled.Token);
             await scheduler.Delay(TimeSpan.FromSeconds(1));
@@ -131,7 +131,7 @@ public sealed class BrokerLifecycleTests
                         : new BrokerHeartbeatResponse { ErrorCode = (short)ErrorCode.StaleBrokerEpoch };
                 }
             );
-            var lifecycle = new BrokerLifecycle(node, controller, () => [], new MovedReplicas(new PartitionTable(), 1));
+            var lifecycle = new BrokerLifecycle(node, controller, () => [], new PartitionTable());
             await lifecycle.StartAsync(new BrokerRegistrationRequest { IncarnationId = new Uuid(1, 1) }, CancellationToken.None);
             registered = Publish(node, new Uuid(1, 0));
             await scheduler.Delay(TimeSpan.FromSeconds(10));

@@ -21,7 +21,7 @@ internal sealed class StateLogPruning(IPartitionTable partitions, IScheduler sch
             return new Outcome<TAnswer>(ErrorCode.NotLeaderOrFollower, default);
         ErrorCode error = hosted.Writer.DeleteRecords(prune.BeforeOffset);
         if (error == ErrorCode.None)
-            error = await hosted.PersistLogStartAsync(threads);
+            await hosted.RunBlockingAsync(threads, () => error = hosted.Writer.PersistLogStart());
         return new Outcome<TAnswer>(error, default);
     }
 }

@@ -79,19 +79,34 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         deletions.RemoveAll(deletion => !TryAdvanceLogStart(deletion, isFlushed));
         if (deletions.Count == 0)
             return;
-        var logStarts = new DirectoryLogStarts(deletions.ConvertAll(static deletion => deletion.Partition));
         // After a timeout, the partitions keep the REQUEST_TIMED_OUT that TryAdvanceLogStart has set.
-        if (!await logStarts.PersistAsync(scheduler, threads, purgatory, diskDeadline))
+        if (await PersistLogStartsAsync(deletions, diskDeadline) is not { } errors)
             return;
         for (int i = 0; i < deletions.Count; i++)
         {
             // Sequential waits take no longer than the slowest partition.
             IPartition partition = deletions[i].Partition;
-            ErrorCode error = logStarts.ErrorOf(i);
+            ErrorCode error = errors[i];
             if (error == ErrorCode.None)
                 error = await partition.WaitForLogStartAsync(partition.LogStartOffset, purgatory, deadline);
             Answer(deletions[i].Answer, error, partition.Replicas.LowestLogStart);
         }
+    }
+
+    // Returns the result for each partition of one log directory; null if the deadline passes first, after which the work continues. The
+    // first partition writes the checkpoint file, which has the offsets of all logs, so that the others write only their manifests.
+    private async ValueTask<List<ErrorCode>?> PersistLogStartsAsync(List<Deletion> deletions, long deadline)
+    {
+        List<ErrorCode>? errors = null;
+        var ended = new Waiter();
+        _ = scheduler.Start("delete-records", async () =>
+        {
+            await deletions[0].Partition.RunBlockingAsync(threads, PersistAll);
+            ended.TryEnd(true);
+        });
+        return await purgatory.WaitAsync(ended, deadline, CancellationToken.None) ? errors : null;
+
+        void PersistAll() => errors = deletions.ConvertAll(static each => each.Partition.Writer.PersistLogStart());
     }
 
     private static bool TryAdvanceLogStart(Deletion deletion, bool isFlushed)

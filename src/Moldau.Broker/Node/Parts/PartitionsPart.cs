@@ -111,7 +111,8 @@ internal sealed class PartitionsPart(
             Events = node.Events,
         };
         HandOver = new LeaderHandOver(storage.Partitions, node.Metadata, node.Events, options.NodeId, node.Scheduler);
-        isrExpiry = IsrExpiry.Start(storage.Partitions, LagMs, node.Scheduler);
+        var halfOfLag = TimeSpan.FromMilliseconds(Math.Clamp(LagMs / 2, 1, int.MaxValue));
+        isrExpiry = BackgroundLoop.Every(node.Scheduler, "isr-expiry", () => halfOfLag, ReviewFollowersAsync);
         node.Metadata.BrokersChanged += isrExpiry.Wake;
         return Task.CompletedTask;
     }
@@ -142,6 +143,15 @@ internal sealed class PartitionsPart(
             node.Scheduler,
             node.Logger
         );
+
+    // Runs at half of replica.lag.time.max.ms as in Kafka, and when other brokers have changed: a high watermark that has waited for a
+    // follower advances when that follower is fenced, even if nothing else happens in the partition.
+    private Task ReviewFollowersAsync(CancellationToken stopped)
+    {
+        foreach (HostedPartition partition in storage.Partitions.All)
+            partition.Replicas.ReviewFollowers();
+        return Task.CompletedTask;
+    }
 
     private bool DemotesStalls() => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.MayDemote;
 

@@ -1,6 +1,5 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Monitoring;
-using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Starting;
 using Moldau.Broker.Recovery.Tails;
@@ -70,12 +69,7 @@ internal sealed class RegistrationPart(
         );
         var tails = new TailRecovery(services, storage.Store, replication!.ConnectTo);
         held = new HeldReplicas(services, storage.Store, tails, node.Damage);
-        return new BrokerLifecycle(
-            node,
-            node.Controller,
-            () => storage.Store.Directories,
-            new MovedReplicas(storage.Partitions, node.Options.NodeId)
-        )
+        return new BrokerLifecycle(node, node.Controller, () => storage.Store.Directories, storage.Partitions)
         {
             Previous = new PreviousRegistration(services, storage.Store, node.IncarnationId, () => quorum.Raft.Status)
             {
