@@ -38,22 +38,15 @@ internal sealed class TrafficTotals
         lock (gate)
         {
             long[] node = [.. forgotten];
-            HostedPartition? last = null;
-            foreach (HostedPartition partition in partitions)
+            foreach (var topic in partitions.GroupBy(static each => (Name: each.Name.Topic, Id: each.TopicId)))
             {
-                if (partition.TopicId != last?.TopicId)
-                    topics.Add(
-                        (
-                            partition.Name.Topic,
-                            departed.TryGetValue(partition.TopicId, out long[]? earlier) ? [.. earlier] : new long[PartitionTraffic.Kinds]
-                        )
-                    );
-                partition.Traffic.AddTo(topics[^1].Item2);
-                last = partition;
+                long[] sums = departed.TryGetValue(topic.Key.Id, out long[]? earlier) ? [.. earlier] : new long[PartitionTraffic.Kinds];
+                foreach (HostedPartition partition in topic)
+                    partition.Traffic.AddTo(sums);
+                topics.Add((topic.Key.Name, sums));
+                Add(sums, node);
             }
 
-            foreach ((_, long[] sums) in topics)
-                Add(sums, node);
             return (topics, node);
         }
     }
