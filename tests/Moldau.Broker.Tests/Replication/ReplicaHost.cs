@@ -73,14 +73,13 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                 new TopicSettings(config),
                 options,
                 Incarnation,
-                hasTier: false,
                 backup: null,
                 ReplicationServices.None,
                 new EventLog(id, process.Scheduler.Time, logger),
                 process.Scheduler,
                 logger
             );
-            ReplicaFetcherOptions replication = ReplicaFetcherOptions.From(options);
+            var replication = new ReplicaFetcherOptions(options);
             throttles = new ReplicationThrottleUpdater(id, options.Values, process.Scheduler.Time);
             var services = new FollowerServices(
                 replication,
