@@ -26,22 +26,13 @@ internal static class ByteSpread
 
     private static bool Step(Placement placement, long tolerance)
     {
-        PlacedBroker[] ordered =
-        [
-            .. placement.Balanced.OrderByDescending(static broker => broker.Bytes).ThenBy(static broker => broker.Id),
-        ];
-        foreach (PlacedBroker heavy in ordered)
+        foreach ((PlacedBroker heavy, PlacedBroker light) in placement.UnevenPairs(static broker => broker.Bytes, tolerance))
         {
-            foreach (PlacedBroker light in ordered.Reverse())
-            {
-                if (heavy.Bytes - light.Bytes <= tolerance)
-                    break;
-                if (Find(placement, heavy, light) is not var (large, small))
-                    continue;
-                placement.Move(large, heavy, light);
-                placement.Move(small, light, heavy);
-                return true;
-            }
+            if (Find(placement, heavy, light) is not var (large, small))
+                continue;
+            placement.Move(large, heavy, light);
+            placement.Move(small, light, heavy);
+            return true;
         }
 
         return false;

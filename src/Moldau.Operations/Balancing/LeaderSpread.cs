@@ -16,35 +16,31 @@ internal static class LeaderSpread
     private static bool Step(Placement placement)
     {
         bool changed = false;
-        foreach (
-            PlacedBroker start in placement
-                .Balanced.OrderByDescending(static broker => broker.Leaders)
-                .ThenBy(static broker => broker.Id)
-                .ToArray()
-        )
+        foreach (PlacedBroker start in placement.ByLoad(static broker => broker.Leaders))
         {
-            while (FindPath(placement, start) is { } path)
-            {
-                foreach ((int partition, PlacedBroker leader) in path)
-                    placement.Lead(partition, leader);
+            while (ShiftAlongPath(placement, start))
                 changed = true;
-            }
         }
 
         return changed;
     }
 
     // Breadth first: the shortest path changes the fewest partitions.
-    private static List<(int Partition, PlacedBroker Leader)>? FindPath(Placement placement, PlacedBroker start)
+    private static bool ShiftAlongPath(Placement placement, PlacedBroker start)
     {
         if (!placement.Balanced.Any(broker => broker.Leaders <= start.Leaders - 2))
-            return null;
+            return false;
         Dictionary<PlacedBroker, (int Partition, PlacedBroker From)> reached = [];
         Queue<PlacedBroker> queue = new([start]);
         while (queue.TryDequeue(out PlacedBroker? at))
         {
             if (at.Leaders <= start.Leaders - 2)
-                return Trace(reached, start, at);
+            {
+                for (; at != start; at = reached[at].From)
+                    placement.Lead(reached[at].Partition, at);
+                return true;
+            }
+
             foreach (int partition in at.Partitions)
             {
                 if (placement.IsFixed(partition) || !placement.IsLedBy(partition, at))
@@ -57,18 +53,6 @@ internal static class LeaderSpread
             }
         }
 
-        return null;
-    }
-
-    private static List<(int Partition, PlacedBroker Leader)> Trace(
-        Dictionary<PlacedBroker, (int Partition, PlacedBroker From)> reached,
-        PlacedBroker start,
-        PlacedBroker end
-    )
-    {
-        List<(int, PlacedBroker)> path = [];
-        for (PlacedBroker at = end; at != start; at = reached[at].From)
-            path.Add((reached[at].Partition, at));
-        return path;
+        return false;
     }
 }

@@ -59,6 +59,16 @@ internal sealed class Placement
     /// <summary>Gets the share of its disk space up to which a broker gets replicas for the sake of an even load.</summary>
     public double FillCeiling { get; }
 
+    /// <summary>Returns the balanced brokers, starting with the highest load.</summary>
+    public PlacedBroker[] ByLoad(Func<PlacedBroker, long> load) => [.. Balanced.OrderByDescending(load).ThenBy(static broker => broker.Id)];
+
+    /// <summary>Returns the pairs of balanced brokers whose loads differ by more than a tolerance, starting with the extremes.</summary>
+    public IEnumerable<(PlacedBroker High, PlacedBroker Low)> UnevenPairs(Func<PlacedBroker, long> load, long tolerance)
+    {
+        PlacedBroker[] ordered = ByLoad(load);
+        return from high in ordered from low in ordered.Reverse().TakeWhile(low => load(high) - load(low) > tolerance) select (high, low);
+    }
+
     public TopicPartition IdOf(int partition) => partitions[partition].Partition;
 
     public string TopicOf(int partition) => partitions[partition].Partition.Topic;
@@ -172,18 +182,10 @@ internal sealed class Placement
     /// <summary>Moves a replica. The new replica takes the place of the old one in the order of leadership.</summary>
     public void Move(int partition, PlacedBroker from, PlacedBroker to)
     {
-        Invariant.That(!IsOn(partition, to));
-        int position = Array.IndexOf(replicas[partition], from.Index);
-        long traffic = TrafficOf(partition, from);
-        from.Traffic -= traffic;
-        to.Traffic += traffic;
+        Invariant.That(IsOn(partition, from) && !IsOn(partition, to));
         Leave(partition, from);
         Enter(partition, to);
-        replicas[partition][position] = to.Index;
-        if (position > 0)
-            return;
-        from.Leaders--;
-        to.Leaders++;
+        Assign(partition, [.. replicas[partition].Select(index => index == from.Index ? to.Index : index)]);
     }
 
     /// <summary>Adds a replica, as the last one in the order of leadership.</summary>
@@ -191,38 +193,25 @@ internal sealed class Placement
     {
         Invariant.That(!IsOn(partition, to));
         Enter(partition, to);
-        Resize(partition, [.. replicas[partition], to.Index]);
+        Assign(partition, [.. replicas[partition], to.Index]);
     }
 
     /// <summary>Removes one of several replicas.</summary>
     public void Remove(int partition, PlacedBroker from)
     {
-        Invariant.That(IsOn(partition, from) && replicas[partition].Length > 1);
+        Invariant.That(replicas[partition].Length > 1);
         Leave(partition, from);
-        Resize(partition, [.. replicas[partition].Where(index => index != from.Index)]);
+        Assign(partition, [.. Others(partition, from)]);
     }
 
     /// <summary>Makes a replica the preferred leader of its partition.</summary>
-    public void Lead(int partition, PlacedBroker broker)
-    {
-        int[] order = replicas[partition];
-        int position = Array.IndexOf(order, broker.Index);
-        Brokers[order[0]].Leaders--;
-        Brokers[order[0]].Traffic -= SentBy(partition);
-        broker.Leaders++;
-        broker.Traffic += SentBy(partition);
-        Array.Copy(order, 0, order, 1, position);
-        order[0] = broker.Index;
-    }
+    public void Lead(int partition, PlacedBroker broker) => Assign(partition, [broker.Index, .. Others(partition, broker)]);
 
     /// <summary>Makes a replica that does not lead the last one that is considered as leader.</summary>
     public void LeadLast(int partition, PlacedBroker broker)
     {
-        int[] order = replicas[partition];
-        int position = Array.IndexOf(order, broker.Index);
-        Invariant.That(position > 0);
-        Array.Copy(order, position + 1, order, position, order.Length - position - 1);
-        order[^1] = broker.Index;
+        Invariant.That(!IsLedBy(partition, broker));
+        Assign(partition, [.. Others(partition, broker), broker.Index]);
     }
 
     /// <summary>Returns the changes since the placement was created.</summary>
@@ -260,8 +249,14 @@ internal sealed class Placement
             from.Copied -= BytesOf(partition);
     }
 
-    // What the leader sends depends on the number of replicas.
-    private void Resize(int partition, int[] order)
+    private IEnumerable<int> Others(int partition, PlacedBroker broker)
+    {
+        Invariant.That(IsOn(partition, broker));
+        return replicas[partition].Where(index => index != broker.Index);
+    }
+
+    // Counts the leaders and the traffic again. What the leader sends depends on the number of replicas.
+    private void Assign(int partition, int[] order)
     {
         Count(partition, -1);
         replicas[partition] = order;

@@ -20,28 +20,19 @@ internal static class ReplicaSpread
 
     private static bool Step(Placement placement, int tolerance)
     {
-        PlacedBroker[] ordered =
-        [
-            .. placement.Balanced.OrderByDescending(static broker => broker.Replicas).ThenBy(static broker => broker.Id),
-        ];
-        foreach (PlacedBroker from in ordered)
+        foreach ((PlacedBroker from, PlacedBroker to) in placement.UnevenPairs(static broker => broker.Replicas, tolerance))
         {
-            foreach (PlacedBroker to in ordered.Reverse())
+            int count = Count(from, to, placement.Balanced);
+            int[] chosen = [.. Candidates(placement, from, to, count).Take(count)];
+            foreach (int partition in chosen)
             {
-                if (from.Replicas - to.Replicas <= tolerance)
-                    break;
-                int count = Count(from, to, placement.Balanced);
-                int[] chosen = [.. Candidates(placement, from, to, count).Take(count)];
-                foreach (int partition in chosen)
-                {
-                    // The first one always fits. Together they may need more room than there is.
-                    if (placement.Fits(partition, to) && placement.CanAfford(partition, to))
-                        placement.Move(partition, from, to);
-                }
-
-                if (chosen.Length > 0)
-                    return true;
+                // The first one always fits. Together they may need more room than there is.
+                if (placement.Fits(partition, to) && placement.CanAfford(partition, to))
+                    placement.Move(partition, from, to);
             }
+
+            if (chosen.Length > 0)
+                return true;
         }
 
         return false;

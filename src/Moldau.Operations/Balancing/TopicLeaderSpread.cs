@@ -60,13 +60,7 @@ internal sealed class TopicLeaderSpread
     {
         int[] counts = leaders[topic];
         int least = placement.Balanced.Select(broker => counts[broker.Index]).DefaultIfEmpty().Min();
-        foreach (
-            PlacedBroker from in placement
-                .Balanced.Where(broker => counts[broker.Index] >= least + 2)
-                .OrderByDescending(broker => counts[broker.Index])
-                .ThenBy(static broker => broker.Id)
-                .ToArray()
-        )
+        foreach (PlacedBroker from in placement.ByLoad(broker => counts[broker.Index]).TakeWhile(each => counts[each.Index] >= least + 2))
         {
             Dictionary<PlacedBroker, Change> reached = Takers(topic, from);
             PlacedBroker[] takers =

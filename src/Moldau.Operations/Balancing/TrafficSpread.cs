@@ -26,28 +26,22 @@ internal sealed class TrafficSpread
         bytesTolerance = Tolerance.Bytes(placement.Balanced);
     }
 
-    /// <summary>Returns whether something was changed.</summary>
+    /// <summary>Makes the exchanges.</summary>
     /// <param name="placement">The placement.</param>
     /// <param name="mayCopy">Whether replicas may be exchanged, and not only leaderships.</param>
-    public static bool Run(Placement placement, bool mayCopy)
+    public static void Run(Placement placement, bool mayCopy)
     {
         if (placement.Balanced.Count < 2)
-            return false;
+            return;
         var spread = new TrafficSpread(placement);
         int steps = 0;
         // Each step lowers the sum of the squares of the brokers' traffic.
         while (steps < StepsMax && (spread.Step(spread.ExchangeLeaders) || (mayCopy && spread.Step(spread.ExchangeReplicas))))
             steps++;
-        return steps > 0;
     }
 
-    private bool Step(Func<PlacedBroker, PlacedBroker, bool> exchange)
-    {
-        PlacedBroker[] ordered = [.. placement.Balanced.OrderByDescending(static each => each.Traffic).ThenBy(static each => each.Id)];
-        return ordered.Any(busy =>
-            ordered.Reverse().TakeWhile(quiet => busy.Traffic - quiet.Traffic > tolerance).Any(quiet => exchange(busy, quiet))
-        );
-    }
+    private bool Step(Func<PlacedBroker, PlacedBroker, bool> exchange) =>
+        placement.UnevenPairs(static broker => broker.Traffic, tolerance).Any(pair => exchange(pair.High, pair.Low));
 
     private bool ExchangeLeaders(PlacedBroker busy, PlacedBroker quiet)
     {
