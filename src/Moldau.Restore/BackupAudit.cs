@@ -111,19 +111,17 @@ internal sealed class BackupAudit(IObjectStore store, Func<string, IObjectStore>
         }
 
         intact = audit.Intact;
-        string? doubt = await new BackupTimes(reader, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()).FindDoubtAsync(
-            state,
-            cancellation
-        );
+        var times = new BackupTimes(reader, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        string? doubt = await times.FindDoubtAsync(state, cancellation);
         return new AuditReport(points, readBytes += audit.ReadBytes, Join(findings), state.Cover()) { TimeDoubt = doubt };
 
         async Task CheckAsync(PointName? name, IEnumerable<SavedLog> logs)
         {
             await BackupReader.ForEachAsync(
                 logs,
-                PartitionsAtOnce,
                 async log => (await audit.RunAsync(log, cancellation)).ForEach(fault => findings.Enqueue(new(name, fault.Reason, fault))),
-                cancellation
+                cancellation,
+                PartitionsAtOnce
             );
             counter.Add(1);
         }
@@ -134,11 +132,7 @@ internal sealed class BackupAudit(IObjectStore store, Func<string, IObjectStore>
         var inventory = new StoreInventory();
         await inventory.AddAsync(store, "", cancellation);
         IObjectStore[] origins = [.. state.Metadata?.Origins.Select(openOrigin) ?? []];
-        var objects = new SegmentObjects(
-            origins.Length == 0 ? store : new ReadThroughStore(store, origins),
-            new SegmentObjectOptions(),
-            scheduler
-        );
+        var objects = new SegmentObjects(new ReadThroughStore(store, origins), new SegmentObjectOptions(), scheduler);
         return new LogAudit(reader, objects, inventory, scheduler) { MayRead = _ => Task.FromResult(ReadsRecords), Known = intact };
     }
 

@@ -50,11 +50,7 @@ internal sealed class ClusterRestore
         (this.options, this.source, this.scheduler, state, saved) = (options, source, scheduler, source.State, source.State.Metadata!);
         IObjectStore[] origins = [.. saved.Origins.Select(url => new RetryingStore(options.OpenOrigin(url), scheduler, options.Retrying))];
         reader = new BackupReader(options.Store);
-        objects = new SegmentObjects(
-            origins.Length == 0 ? options.Store : new ReadThroughStore(options.Store, origins),
-            new SegmentObjectOptions(),
-            scheduler
-        );
+        objects = new SegmentObjects(new ReadThroughStore(options.Store, origins), new SegmentObjectOptions(), scheduler);
         directories = new NewDirectories(options.Nodes, scheduler);
         takeOver = options.TakesOver ? new StoreTakeOver(options.Store, source, objects, scheduler) : null;
         secrets = RestoredSecrets.Open(saved, options.Secret);
@@ -174,7 +170,7 @@ internal sealed class ClusterRestore
         options.AtMs is not null
         && source.Point!.TakenOverMs == 0
         && source.Newest.Metadata?.ClusterId == saved.ClusterId
-        && source.Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.SavedAtMs > 0;
+        && source.Newest.Find(log.Partition)?.Log.SavedAtMs > 0;
 
     private IEnumerable<string> PlannedWarnings() =>
         [
@@ -249,16 +245,8 @@ internal sealed class ClusterRestore
             if (options.Salvages && (!damage.IsEmpty || source.Skipped.Count > 0))
                 await takeOver.PreserveAsync(cancellation);
             await takeOver.BranchAsync([.. tier.SelectMany(static segments => segments)], cancellation);
-            await takeOver.CompleteAsync(
-                saved with
-                {
-                    ClusterId = clusterId,
-                    Offset = offset - 1,
-                    InheritedSecrets = secrets.Unopened,
-                },
-                Inherited(),
-                cancellation
-            );
+            SavedMetadata first = saved with { ClusterId = clusterId, Offset = offset - 1, InheritedSecrets = secrets.Unopened };
+            await takeOver.CompleteAsync(first, Inherited(), cancellation);
         }
 
         await directories.FormatAsync(clusterId);
@@ -276,11 +264,7 @@ internal sealed class ClusterRestore
         ];
     }
 
-    private static TopicSource EmptySource(SavedTopic topic) =>
-        new(
-            topic,
-            [.. Enumerable.Range(0, topic.Partitions).Select(number => LogSource.Empty(new RemotePartition(topic.Id, topic.Name, number)))]
-        );
+    private static TopicSource EmptySource(SavedTopic topic) => new(topic, [.. RestorePlanner.PartitionsOf(topic).Select(LogSource.Empty)]);
 
     private void Damaged(RestoreDamage found)
     {
@@ -331,9 +315,9 @@ internal sealed class ClusterRestore
             Task FillSomeAsync(GroupStateRewriter? rewriter) =>
                 BackupReader.ForEachAsync(
                     all.Where(log => LogSource.IsRewritten(log.Name.Topic) == (rewriter is not null)),
-                    PartitionsAtOnce,
                     async log => filled[log.Source.Log.Partition] = await FillAsync(log, rewriter, bytes, cancellation),
-                    cancellation
+                    cancellation,
+                    PartitionsAtOnce
                 );
             await FillSomeAsync(null);
             // The groups come last, when the ends of their partitions are known.
@@ -383,9 +367,7 @@ internal sealed class ClusterRestore
         long? oldestMs = restored.Logs.Min(log => filled[log.Log.Partition].OldestMs);
         if (!options.KeepsRetention && RetentionGrace.Raise(restored.RetentionMs, oldestMs, NowMs) is { } retention)
             configs = configs.Where(config => config.Key != retention.Key).Append(raised[topic.Name] = retention);
-        return NewMetadataLog
-            .Topic(topic.Name, topic.Id, partitions, image.Features.MetadataVersion!.Value)
-            .Concat(configs.Select(config => ConfigResource.Topic(topic.Name).RecordOf(config.Key, config.Value)));
+        return NewMetadataLog.Topic(topic with { Configs = [.. configs] }, partitions, image.Features.MetadataVersion!.Value);
     }
 
     private IEnumerable<KeyValuePair<string, string>> StoreSettings(bool hasTieredTopics)

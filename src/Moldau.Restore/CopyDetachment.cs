@@ -9,6 +9,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
+using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
@@ -39,13 +40,13 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
     /// <param name="origin">The store of the original; null if it has none.</param>
     /// <exception cref="BackupException">The directories are not those of one cluster's brokers, or its store is needed.</exception>
     /// <exception cref="IOException">A node uses a directory, or a disk has failed.</exception>
-    public string Run(string? cluster, string? origin) => WithPlan(cluster, origin, Write);
+    public string Run(string? cluster, string? origin) => RunLocked(cluster, origin, isDryRun: false);
 
     /// <summary>Makes the checks of <see cref="Run"/> and finds the <see cref="EmptyPartitions"/>. Returns the present cluster id.</summary>
     /// <inheritdoc cref="Run" path="/*[not(self::summary)]"/>
-    public string Check(string? cluster, string? origin) => WithPlan(cluster, origin, static plan => plan.Properties[0][0].ClusterId);
+    public string Check(string? cluster, string? origin) => RunLocked(cluster, origin, isDryRun: true);
 
-    private string WithPlan(string? cluster, string? origin, Func<Plan, string> use)
+    private string RunLocked(string? cluster, string? origin, bool isDryRun)
     {
         MetaProperties[][] properties = [.. nodes.Select(node => node.Select(ReadProperties).ToArray())];
         List<IDisposable> locks = [];
@@ -57,15 +58,8 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             var settings = new RestoredSettings(1, cluster, [.. OriginsOf(image, origin)]) { CopyOf = properties[0][0].ClusterId };
             long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
             empty.Clear();
-            return use(
-                new Plan(
-                    properties,
-                    settings,
-                    Detach(image, properties, nowMs),
-                    cluster is null ? properties[0][0].DirectoryId : null,
-                    nowMs
-                )
-            );
+            List<MetadataRecord> records = Detach(image, properties, nowMs);
+            return isDryRun ? properties[0][0].ClusterId : Write(properties, settings, records, nowMs);
         }
         finally
         {
@@ -73,21 +67,22 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         }
     }
 
-    private string Write(Plan plan)
+    private string Write(MetaProperties[][] properties, RestoredSettings settings, List<MetadataRecord> records, long nowMs)
     {
+        VoterSet? voters = settings.Cluster is null ? NewMetadataLog.OnlyVoter(properties[0][0].DirectoryId!.Value) : null;
         long offset = SnapshotEnd(nodes[0][0]) + NewMetadataLog.OffsetJump;
         string clusterId = RandomIds.Next(scheduler).ToString();
         // The id first: from then on the original refuses these nodes. The first node last: a repeated run reads its metadata.
         foreach ((int index, IReadOnlyList<string> node) in nodes.Index())
         {
-            foreach ((string directory, MetaProperties before) in node.Zip(plan.Properties[index]))
+            foreach ((string directory, MetaProperties before) in node.Zip(properties[index]))
                 new MetaProperties(clusterId, (BrokerId)(index + 1), before.DirectoryId).Write(files, directory);
         }
 
         foreach ((int index, IReadOnlyList<string> node) in nodes.Index().Reverse())
         {
-            ReplaceMetadata(node[0], plan.Records, offset, plan.OnlyVoter, plan.NowMs);
-            (plan.Settings with { Node = index + 1 }).Write(files, node[0]);
+            ReplaceMetadata(node[0], records, offset, voters, nowMs);
+            (settings with { Node = index + 1 }).Write(files, node[0]);
             // The backup is the original's.
             if (Path.Join(node[0], HistoryGuard.FileName) is var mark && files.FileExists(mark))
                 files.DeleteFile(mark);
@@ -171,9 +166,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             let partitions = image
                 .Topics.Find(saved.Id)!
                 .Partitions.Select(each => Detach($"{saved.Name}-{each.Key}", each.Value, numbers, directories))
-            from record in NewMetadataLog
-                .Topic(saved.Name, saved.Id, partitions, image.Features.MetadataVersion!.Value)
-                .Concat(saved.Configs.Select(config => ConfigResource.Topic(saved.Name).RecordOf(config.Key, config.Value)))
+            from record in NewMetadataLog.Topic(saved, partitions, image.Features.MetadataVersion!.Value)
             select record;
         return NewMetadataLog.Records(portable, directories.Select(static (own, index) => (index + 1, own)), topics, nowMs);
     }
@@ -203,12 +196,12 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         );
     }
 
-    private void ReplaceMetadata(string directory, List<MetadataRecord> records, long offset, Uuid? onlyVoter, long nowMs)
+    private void ReplaceMetadata(string directory, List<MetadataRecord> records, long offset, VoterSet? voters, long nowMs)
     {
         string folder = NewMetadataLog.FolderIn(directory);
         files.DeleteDirectory(folder + Staged);
         files.DeleteDirectory(folder + Replaced);
-        NewMetadataLog.Write(files, folder + Staged, records, offset, onlyVoter is { } id ? NewMetadataLog.OnlyVoter(id) : null, nowMs);
+        NewMetadataLog.Write(files, folder + Staged, records, offset, voters, nowMs);
         // They were made to the quorum of the original.
         PromiseStore.Delete(files, directory);
         if (files.DirectoryExists(folder))
@@ -217,12 +210,4 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         files.FlushDirectory(directory);
         files.DeleteDirectory(folder + Replaced);
     }
-
-    private sealed record Plan(
-        MetaProperties[][] Properties,
-        RestoredSettings Settings,
-        List<MetadataRecord> Records,
-        Uuid? OnlyVoter,
-        long NowMs
-    );
 }

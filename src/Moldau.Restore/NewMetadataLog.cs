@@ -9,6 +9,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
 using Moldau.Storage.Files;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;
 
@@ -39,16 +40,17 @@ internal static class NewMetadataLog
         return delta.Apply(MetadataProvenance.Empty);
     }
 
-    /// <summary>Returns the records of a topic without its settings.</summary>
+    /// <summary>Returns the records of a topic with its settings.</summary>
     public static IEnumerable<MetadataRecord> Topic(
-        string name,
-        Uuid id,
+        SavedTopic topic,
         IEnumerable<PartitionRegistration> partitions,
         MetadataVersion version
     ) =>
-        partitions
-            .Select((partition, number) => partition.ToRecord(id, number, version))
-            .Prepend(new MetadataRecord(new TopicRecord { Name = name, TopicId = id }, 0));
+        [
+            new(new TopicRecord { Name = topic.Name, TopicId = topic.Id }, 0),
+            .. partitions.Select((partition, number) => partition.ToRecord(topic.Id, number, version)),
+            .. topic.Configs.Select(config => ConfigResource.Topic(topic.Name).RecordOf(config.Key, config.Value)),
+        ];
 
     /// <summary>Returns a partition without a leader.</summary>
     /// <param name="replicas">The nodes with their directories.</param>

@@ -41,7 +41,6 @@ internal sealed class RestorePlanner(LogPlanner planner, Action<RestoreProgress>
         var read = new StepCounter(RestoreStep.Planning, topics.Sum(static topic => topic.Partitions), progress);
         await BackupReader.ForEachAsync(
             topics.SelectMany(PartitionsOf),
-            BackupReader.RequestsAtOnce,
             async partition =>
             {
                 logs[partition] = await planner.ReadAsync(partition, cancellation);
@@ -65,7 +64,6 @@ internal sealed class RestorePlanner(LogPlanner planner, Action<RestoreProgress>
         );
         await BackupReader.ForEachAsync(
             Enumerable.Range(0, sources.Length),
-            BackupReader.RequestsAtOnce,
             async index =>
                 sources[index] = sources[index] with { Logs = await planner.CheckAsync(sources[index].Logs, counter.Add, cancellation) },
             cancellation
@@ -73,7 +71,8 @@ internal sealed class RestorePlanner(LogPlanner planner, Action<RestoreProgress>
         return [.. sources];
     }
 
-    private static IEnumerable<RemotePartition> PartitionsOf(SavedTopic topic) =>
+    /// <summary>Returns the partitions of a topic, in order.</summary>
+    public static IEnumerable<RemotePartition> PartitionsOf(SavedTopic topic) =>
         Enumerable.Range(0, topic.Partitions).Select(number => new RemotePartition(topic.Id, topic.Name, number));
 
     private HashSet<Uuid> ChooseDownloads(SavedTopic[] topics, long downloadBytes, Func<SavedTopic, IEnumerable<SavedSegment>> segmentsOf)

@@ -105,7 +105,7 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
         return state.Metadata?.ClusterId == point.Metadata.ClusterId
             && point.Logs.Any(log =>
                 topics.Contains(log.Partition.TopicId)
-                && (state.Find(log.Partition.TopicId, log.Partition.Partition) is not { } found || log.Version.IsAfter(found.Log.Version))
+                && (state.Find(log.Partition) is not { } found || log.Version.IsAfter(found.Log.Version))
             );
     }
 
@@ -169,21 +169,10 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
 
         RestoreSource atPoint = At(name, point, nowMs);
         bool isSame =
-            !atPoint.Newer.Any()
-            && point.Logs.All(log =>
-                Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log is not { } now || SavePlan.IsPrefix(log, now)
-            );
-        if (HasLostRounds(Newest, point))
-            return Newest.Cover() is null ? atPoint : atPoint with { Shortfalls = [.. atPoint.FindLeftOut(nowMs)] };
-        return takesAny || isSame
-            ? plain with
-            {
-                IsConsistent = plain.IsConsistent || (isSame && name.IsConsistent),
-            }
-            : atPoint with
-            {
-                Shortfalls = [.. atPoint.FindLeftOut(nowMs)],
-            };
+            !atPoint.Newer.Any() && point.Logs.All(log => Newest.Find(log.Partition)?.Log is not { } now || SavePlan.IsPrefix(log, now));
+        if (HasLostRounds(Newest, point) || !(takesAny || isSame))
+            return atPoint with { Shortfalls = [.. atPoint.FindLeftOut(nowMs)] };
+        return plain with { IsConsistent = plain.IsConsistent || (isSame && name.IsConsistent) };
     }
 
     // Within the age of the backup, what follows the last consistent point is the tail of the lost cluster. But points may have ended long
@@ -221,10 +210,7 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
         // Without an edition, no point of the old history is moved onto objects of the new one.
         IEnumerable<SavedLog> logs =
             from log in point.Logs
-            let epoch = Math.Max(
-                log.Version.LeaderEpoch,
-                Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.Version.LeaderEpoch ?? 0
-            )
+            let epoch = Math.Max(log.Version.LeaderEpoch, Newest.Find(log.Partition)?.Log.Version.LeaderEpoch ?? 0)
             select log with
             {
                 Version = new LogVersion(epoch + EpochsAhead, 0),

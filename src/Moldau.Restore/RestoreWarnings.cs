@@ -125,7 +125,7 @@ internal static class RestoreWarnings
     private static IEnumerable<string> Shortened(BackupState state, IReadOnlyList<TopicSource> topics) =>
         from source in topics.SelectMany(static topic => topic.Logs)
         let log = source.Log
-        let start = state.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.StartOffset
+        let start = state.Find(log.Partition)?.Log.StartOffset
         where log.StartOffset > start
         select $"{log.Partition} (offsets {start} to {log.StartOffset - 1})";
 

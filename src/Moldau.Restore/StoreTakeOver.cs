@@ -83,12 +83,7 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         await DeleteAsync((await reader.ListAsync(OwnObjects.BackupReleased, cancellation)).Where(marks.Contains), cancellation);
         if (source.Point is null)
             return;
-        await BackupReader.ForEachAsync(
-            state.Logs.Values,
-            BackupReader.RequestsAtOnce,
-            each => ReleaseAsync(each.Log, marks, cancellation),
-            cancellation
-        );
+        await BackupReader.ForEachAsync(state.Logs.Values, each => ReleaseAsync(each.Log, marks, cancellation), cancellation);
         RoundHeader header = NewHeader();
         List<string> earlier = await reader.ListAsync(OwnObjects.BackupRounds, cancellation);
         await store.PutAsync(
@@ -169,12 +164,8 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
             return;
         }
 
-        foreach (
-            string mark in catalog
-                .Where(static each => each.IsTiered)
-                .Select(each => MarkOf(each.Segment))
-                .Where(mark => !revived.Contains(mark))
-        )
+        IEnumerable<string> marks = catalog.Where(static each => each.IsTiered).Select(each => MarkOf(each.Segment));
+        foreach (string mark in marks.Where(mark => !revived.Contains(mark)))
             await store.PutAsync(mark, BackupKeys.Mark, cancellation);
     }
 

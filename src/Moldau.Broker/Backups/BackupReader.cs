@@ -44,7 +44,7 @@ internal sealed class BackupReader(IObjectStore store)
         for (int listing = 1; ; listing++)
         {
             var keys = new SortedSet<string>(await ListAsync(OwnObjects.BackupState, cancellation), StringComparer.Ordinal);
-            (known, string? missingRound) = await PendingReadsAsync(known.Within(keys), keys, damaged, cancellation);
+            (known, string? missingRound) = await ReadRoundsAsync(known.Within(keys), keys, damaged, cancellation);
             (known, string? missing) = await ReadMetadataAsync(known, keys, damaged, cancellation);
             missing ??= missingRound;
             if (missing is null)
@@ -61,7 +61,7 @@ internal sealed class BackupReader(IObjectStore store)
     {
         bool isMetadataDamaged = false;
         BackupState state = await RefreshAsync(BackupState.Empty, Note, cancellation);
-        // A listing is no snapshot: it can have an inquiry without the metadata that were written just before.
+        // A listing is no snapshot: it can have a round without the metadata that were written just before.
         if (state.LostMetadataOffset is not null && await ReadMetadataAsync(cancellation) is { Metadata: not null } again)
             state = state with { Metadata = again.Metadata, MetadataKey = again.MetadataKey };
         if (state.LostMetadataOffset is { } offset && !isMetadataDamaged)
@@ -160,11 +160,8 @@ internal sealed class BackupReader(IObjectStore store)
             .Where(static key => key.EndsWith(SegmentKey.ManifestSuffix, StringComparison.Ordinal))
             .Where(key => SegmentKey.TryParse(key, out SegmentKey parsed) && isWanted(parsed));
         List<RemoteSegment> found = [];
-        await ReadEachAsync(
-            manifests,
-            key => ReadSegmentAsync(key, cancellation),
-            (_, segment) => found.AddRange(segment is null ? [] : [segment])
-        );
+        await foreach ((_, RemoteSegment? segment) in ReadEachAsync(manifests, key => ReadSegmentAsync(key, cancellation)))
+            found.AddRange(segment is null ? [] : [segment]);
         return found;
     }
 
@@ -195,22 +192,30 @@ internal sealed class BackupReader(IObjectStore store)
     public Task<byte[]?> GetAsync(string key, CancellationToken cancellation) =>
         store.GetAsync(key, BackupCodec.ObjectBytesMax, cancellation);
 
-    /// <summary>Reads something for each item, some at a time, and passes the results to a function in the order of the items.</summary>
-    public static async Task ReadEachAsync<T, TResult>(IEnumerable<T> items, Func<T, Task<TResult>> read, Action<T, TResult> take)
+    /// <summary>Reads something for each item, some at a time, and returns the results in the order of the items.</summary>
+    public static async IAsyncEnumerable<(T Item, TResult Result)> ReadEachAsync<T, TResult>(
+        IEnumerable<T> items,
+        Func<T, Task<TResult>> read
+    )
     {
         foreach (T[] some in items.Chunk(RequestsAtOnce))
         {
-            foreach ((T item, TResult result) in some.Zip(await Task.WhenAll(some.Select(read))))
-                take(item, result);
+            foreach ((T, TResult) each in some.Zip(await Task.WhenAll(some.Select(read))))
+                yield return each;
         }
     }
 
     /// <summary>Runs an operation for each item, some at a time. After a failure no further one begins.</summary>
-    public static async Task ForEachAsync<T>(IEnumerable<T> items, int atOnce, Func<T, Task> operation, CancellationToken cancellation)
+    public static async Task ForEachAsync<T>(
+        IEnumerable<T> items,
+        Func<T, Task> operation,
+        CancellationToken token,
+        int atOnce = RequestsAtOnce
+    )
     {
         var slots = new Slots(() => atOnce);
         bool hasFailed = false;
-        await Task.WhenAll([.. items.Select(item => slots.RunAsync(() => RunAsync(item), cancellation))]);
+        await Task.WhenAll([.. items.Select(item => slots.RunAsync(() => RunAsync(item), token))]);
 
         async Task RunAsync(T item)
         {
@@ -241,7 +246,7 @@ internal sealed class BackupReader(IObjectStore store)
         }
     }
 
-    private async Task<(BackupState State, string? Missing)> PendingReadsAsync(
+    private async Task<(BackupState State, string? Missing)> ReadRoundsAsync(
         BackupState state,
         SortedSet<string> keys,
         Action<string, BackupException> damaged,
@@ -249,23 +254,18 @@ internal sealed class BackupReader(IObjectStore store)
     )
     {
         string? missing = null;
-        string[] inquiries =
+        string[] unread =
         [
             .. keys.Where(static key => key.StartsWith(OwnObjects.BackupRounds, StringComparison.Ordinal)).Except(state.Rounds.Keys),
         ];
-        await ReadEachAsync(
-            inquiries,
-            key => GetAsync(key, cancellation),
-            (key, content) =>
-            {
-                if (content is null)
-                    missing = key;
-                else
-                    state = Decode(key, content, BackupCodec.DecodeRound, damaged) is { } inquiry
-                        ? state.With(inquiry)
-                        : state.Lacking(key);
-            }
-        );
+        await foreach ((string key, byte[]? content) in ReadEachAsync(unread, key => GetAsync(key, cancellation)))
+        {
+            if (content is null)
+                missing = key;
+            else
+                state = Decode(key, content, BackupCodec.DecodeRound, damaged) is { } round ? state.With(round) : state.Lacking(key);
+        }
+
         return (state, missing);
     }
 

@@ -83,22 +83,15 @@ internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects,
         }
 
         await store.DeleteAsync([.. (await reader.ListAsync(OwnObjects.BackupReleased, cancellation)).Where(own.Contains)], cancellation);
-        await BackupReader.ForEachAsync(
-            others.Except(own).Order(StringComparer.Ordinal),
-            BackupReader.RequestsAtOnce,
-            mark => store.PutAsync(mark, BackupKeys.Mark, cancellation),
-            cancellation
-        );
+        IEnumerable<string> later = others.Except(own).Order(StringComparer.Ordinal);
+        await BackupReader.ForEachAsync(later, mark => store.PutAsync(mark, BackupKeys.Mark, cancellation), cancellation);
     }
 
     private async Task<HashSet<string>> MarksOfAsync(RestorePoint point, CancellationToken cancellation)
     {
         HashSet<string> marks = [];
-        await BackupReader.ReadEachAsync(
-            point.Logs,
-            log => reader.ReadCatalogAsync(log, cancellation),
-            (_, catalog) => marks.UnionWith(catalog.Select(each => OwnObjects.BackupReleased + objects.PathOf(each.Segment)))
-        );
+        await foreach (var (_, catalog) in BackupReader.ReadEachAsync(point.Logs, log => reader.ReadCatalogAsync(log, cancellation)))
+            marks.UnionWith(catalog.Select(each => OwnObjects.BackupReleased + objects.PathOf(each.Segment)));
         return marks;
     }
 }

@@ -118,20 +118,16 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
     {
         Array.ForEach(logs, garbage.Keep);
         IEnumerable<SavedLog> unread = logs.Where(log => log.Catalog is { } key && !catalogs.ContainsKey(key));
-        await BackupReader.ReadEachAsync(
-            unread,
-            log => TryReadCatalogAsync(log, cancellation),
-            (log, catalog) =>
-            {
-                if (catalog is null)
-                    garbage.KeepAll(log);
-                else
-                    garbage.Keep(catalog.Segments);
-                if (catalog?.BaseKey is { } baseKey)
-                    garbage.KeepCatalog(baseKey);
-                catalogs[log.Catalog!] = catalog is null ? null : FactsOf(catalog.Segments);
-            }
-        );
+        await foreach (var (log, catalog) in BackupReader.ReadEachAsync(unread, log => TryReadCatalogAsync(log, cancellation)))
+        {
+            if (catalog is null)
+                garbage.KeepAll(log);
+            else
+                garbage.Keep(catalog.Segments);
+            if (catalog?.BaseKey is { } baseKey)
+                garbage.KeepCatalog(baseKey);
+            catalogs[log.Catalog!] = catalog is null ? null : FactsOf(catalog.Segments);
+        }
     }
 
     // The segments of the tier may be in the store of an origin.

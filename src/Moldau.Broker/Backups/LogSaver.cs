@@ -61,9 +61,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     private PartitionLog Log => hosted.Log;
 
     /// <summary>Returns the latest result if it may follow the description in the store, or is that one; otherwise null.</summary>
-    /// <param name="stored">The description in the store.</param>
-    /// <param name="nowMs">The time.</param>
-    public SaveResult? ResultAfter(SavedLog? stored, long nowMs)
+    public SaveResult? ResultAfter(SavedLog? stored)
     {
         if (result is not { } latest || latest.Bundles is { IsWritten: false } || stored?.Version.IsAfter(latest.Log.Version) == true)
             return null;
@@ -72,6 +70,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             return null;
         // The collector spares what the store's description has, segments of later versions, and young bundles.
         bool continues = stored?.Version == latest.Origin || stored?.Version.LeaderEpoch == latest.Log.Version.LeaderEpoch;
+        long nowMs = services.NowMs;
         bool IsSpared(TailPiece piece) =>
             nowMs - piece.Bundle.TimeMs < services.Options.RoundMsMax || stored?.Tail.Any(known => known.Bundle == piece.Bundle) == true;
         return continues && latest.Log.Tail.All(IsSpared) ? latest : null;
@@ -91,7 +90,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
         CancellationToken cancellation
     )
     {
-        SaveResult? last = ResultAfter(stored, services.NowMs) ?? Known(stored);
+        SaveResult? last = ResultAfter(stored) ?? Known(stored);
         if (last is null && stored is not null)
         {
             if (!await InTurnAsync(async () => last = await AdoptAsync(stored, cancellation), bundles, cancellation))
@@ -108,7 +107,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     /// <exception cref="IOException">The log cannot be read.</exception>
     public FinalSave? HoldRest(LogCut cut, SavedLog? stored)
     {
-        SaveResult? last = ResultAfter(stored, services.NowMs) ?? Known(stored);
+        SaveResult? last = ResultAfter(stored) ?? Known(stored);
         if ((last is null && stored is not null) || Describe(null) is not { } log)
             return null;
         LogVersion next = LogVersion.After(last?.Log.Version, cut.Epoch);

@@ -55,13 +55,11 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         ];
         lock (deleted)
         {
-            foreach (
-                SavedTopic topic in deleted
-                    .Values.Where(each => saved.Contains(each.Id) || each.DeletedAtMs < expiredMs || IsBack(each))
-                    .ToArray()
-            )
+            foreach (SavedTopic topic in deleted.Values.Where(IsSettled).ToArray())
                 deleted.Remove(topic.Id);
         }
+
+        bool IsSettled(SavedTopic topic) => saved.Contains(topic.Id) || topic.DeletedAtMs < expiredMs || IsBack(topic);
 
         // An image from before the deletion has the topic too.
         bool IsBack(SavedTopic topic) =>

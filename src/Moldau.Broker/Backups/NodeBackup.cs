@@ -137,7 +137,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             .Select(static log => new HeldBackup(log.Partition.Topic, log.Partition.Partition, log.StartOffset, log.EndOffset));
         IEnumerable<string> damaged =
             from log in collector.Damaged
-            where state.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.Catalog == log.Catalog
+            where state.Find(log.Partition)?.Log.Catalog == log.Catalog
             select log.Partition.ToString();
         return new BackupReport
         {

@@ -293,7 +293,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         foreach ((LogSaver saver, _) in cuts)
         {
             SavedLog? stored = StoredOf(saver.Hosted);
-            if (saver.ResultAfter(stored, services.NowMs)?.Log is not { } log)
+            if (saver.ResultAfter(stored)?.Log is not { } log)
                 continue;
             bool isCurrent = log.SavedAtMs == header.TimeMs;
             if (isCurrent && log.Version == stored?.Version && !isSpread && changes.Remove(log.Key))

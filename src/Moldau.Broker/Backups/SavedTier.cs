@@ -68,9 +68,7 @@ internal sealed class SavedTier(BackupServices services, NodeBackup backup) : IT
         try
         {
             BackupState state = await reader.RefreshAsync(backup.State, static (_, _) => { }, cancellation);
-            return state.Find(partition.TopicId, partition.Partition) is { } saved
-                ? await reader.ReadCatalogAsync(saved.Log, cancellation)
-                : [];
+            return state.Find(partition) is { } saved ? await reader.ReadCatalogAsync(saved.Log, cancellation) : [];
         }
         catch (BackupException damaged)
         {

@@ -53,6 +53,9 @@ public sealed record BackupState
     /// <summary>Returns the newest description of a partition; null if there is none.</summary>
     public PublishedLog? Find(Uuid topicId, int partition) => Logs.GetValueOrDefault((topicId, partition));
 
+    /// <inheritdoc cref="Find(Uuid, int)"/>
+    public PublishedLog? Find(RemotePartition partition) => Find(partition.TopicId, partition.Partition);
+
     /// <summary>Returns the state with a round.</summary>
     public BackupState With(BackupRound round)
     {

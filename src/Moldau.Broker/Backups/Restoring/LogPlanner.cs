@@ -48,7 +48,7 @@ internal sealed class LogPlanner(BackupState state, BackupReader reader, Segment
     /// <summary>Returns the description of a partition and its segments. A damaged catalog is rebuilt from a listing.</summary>
     public async Task<(SavedLog, ImmutableArray<SavedSegment>)> ReadAsync(RemotePartition partition, CancellationToken cancellation)
     {
-        if (state.Find(partition.TopicId, partition.Partition) is not { } found || found.Log.Partition != partition)
+        if (state.Find(partition) is not { } found || found.Log.Partition != partition)
             return (LogSource.Empty(partition).Log, []);
         SavedLog log = found.Log with { SavedAtMs = state.SavedAtMs(found) };
         try
@@ -82,7 +82,6 @@ internal sealed class LogPlanner(BackupState state, BackupReader reader, Segment
         LogSource[] judged = [.. logs];
         await BackupReader.ForEachAsync(
             logs.Index(),
-            BackupReader.RequestsAtOnce,
             async each =>
             {
                 RemoteSegment[] segments = [.. each.Item.Remote.Select(static saved => saved.Segment)];

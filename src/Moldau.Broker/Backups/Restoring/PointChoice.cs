@@ -180,7 +180,7 @@ internal sealed class PointChoice(
         {
             doubt.IsDeleted = !live.Contains(doubt.Partition.TopicId);
             BackupState state = doubt.IsDeleted ? last ?? later : later;
-            if (state.Find(doubt.Partition.TopicId, doubt.Partition.Partition) is not { } found)
+            if (state.Find(doubt.Partition) is not { } found)
                 continue;
             doubt.To = Math.Max(doubt.To, found.Log.EndOffset);
             doubt.IsBounded = state.SavedAtMs(found) >= timeMs || (doubt.IsDeleted && returns.IsEnd(found.Log));

@@ -38,7 +38,7 @@ internal sealed class SegmentCheck(SegmentObjects objects)
         return faults;
 
         Task CheckFirstAsync(int first, Action<long>? progress) =>
-            BackupReader.ForEachAsync(Enumerable.Range(0, first), BackupReader.RequestsAtOnce, i => CheckAsync(i, progress), cancellation);
+            BackupReader.ForEachAsync(Enumerable.Range(0, first), i => CheckAsync(i, progress), cancellation);
 
         async Task CheckAsync(int index, Action<long>? progress)
         {

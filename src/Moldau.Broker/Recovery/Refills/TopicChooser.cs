@@ -211,7 +211,8 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
             MayRead = bytes => Task.FromResult(Interlocked.Add(ref leftBytes, -bytes) >= 0),
         };
         List<BackupFault> faults = [];
-        await BackupReader.ReadEachAsync(logs, log => audit.RunAsync(log, cancellation), (_, found) => faults.AddRange(found));
+        await foreach ((_, List<BackupFault> found) in BackupReader.ReadEachAsync(logs, log => audit.RunAsync(log, cancellation)))
+            faults.AddRange(found);
         return faults.ConvertAll(static each => new RestoreDamage(each.Partition, each.Reason, each.From, each.To).ToShortfall());
     }
 
