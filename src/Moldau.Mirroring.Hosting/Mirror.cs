@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Security;
 
 namespace Moldau.Mirroring.Hosting;
@@ -11,14 +12,14 @@ namespace Moldau.Mirroring.Hosting;
 internal sealed record Mirror(string Id, int Revision, MirrorDefinition Definition, string Owner, string SourceClusterId)
 {
     // What the mirror does to a topic, as requests of its owner. OffsetCommit needs Read.
-    private static readonly (AclOperation Operation, string Name)[] TopicOperations =
+    private static readonly AclOperation[] TopicOperations =
     [
-        (AclOperation.Create, "create"),
-        (AclOperation.Write, "write"),
-        (AclOperation.Read, "read"),
-        (AclOperation.Alter, "alter"),
-        (AclOperation.AlterConfigs, "alter-configs"),
-        (AclOperation.Delete, "delete"),
+        AclOperation.Create,
+        AclOperation.Write,
+        AclOperation.Read,
+        AclOperation.Alter,
+        AclOperation.AlterConfigs,
+        AclOperation.Delete,
     ];
 
     /// <summary>Gets whether the operator has paused it.</summary>
@@ -28,16 +29,18 @@ internal sealed record Mirror(string Id, int Revision, MirrorDefinition Definiti
     public bool IsEnded { get; init; }
 
     /// <summary>Returns whether an owner needs an operation on the topics.</summary>
-    public static bool NeedsOnTopics(AclOperation operation) => Array.Exists(TopicOperations, each => each.Operation == operation);
+    public static bool NeedsOnTopics(AclOperation operation) => TopicOperations.Contains(operation);
 
     /// <summary>Returns what tells why a topic may not be copied; its result is null for one that may.</summary>
     public Func<string, string?> Objections(MirrorHost host)
     {
         Predicate<string> selects = MirrorDefinition.Selecting(Definition.Topics);
         return topic =>
-            !selects(topic) ? "the mirror's patterns no longer include it; fail it over, or delete it"
-            : TopicOperations.FirstOrDefault(each => !host.Allows(Owner, each.Operation, ResourceType.Topic, topic)).Name is { } missing
-                ? $"the mirror's owner {Owner} lacks '{missing}' on the topic"
-            : null;
+            !selects(topic)
+                ? "the mirror's patterns no longer include it; fail it over, or delete it"
+                : TopicOperations
+                    .Where(each => !host.Allows(Owner, each, ResourceType.Topic, topic))
+                    .Select(missing => $"the mirror's owner {Owner} lacks '{AclText.Of(missing)}' on the topic")
+                    .FirstOrDefault();
     }
 }

@@ -106,7 +106,7 @@ internal sealed class MirrorHost(BrokerNode node, ClientOptions asNode, MemorySh
             ClientId = $"moldau-mirror-{definition.Name}",
             LoggerFactory = asNode.LoggerFactory,
         };
-        return new KafkaClient(Sources.SourceLogin.ApplyTo(plain, definition, node), node.Transport, node.Scheduler);
+        return new KafkaClient(Sources.SourceLogin.Of(definition, node).ApplyTo(plain), node.Transport, node.Scheduler);
     }
 
     /// <summary>Logs an event, and keeps it for the tools.</summary>

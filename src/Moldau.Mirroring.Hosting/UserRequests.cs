@@ -33,12 +33,12 @@ internal sealed class UserRequests(MirrorHost host, Func<MirrorCoordinator?> cur
     public async Task<MirrorAnswer> AnswerAsync(CancellationToken stopped)
     {
         // Whoever defines a mirror makes the brokers connect to an address, and use the secrets that their configuration allows.
-        bool changes = request.Verb is not (MirrorVerb.Status or MirrorVerb.Compare);
+        AclOperation needed = request.Verb is MirrorVerb.Status or MirrorVerb.Compare ? AclOperation.Describe : AclOperation.AlterConfigs;
         Access audited = caller with { AuditDetail = ("mirror", $"{request.Verb} {request.Name}") };
-        if (!audited.AllowsOnCluster(changes ? AclOperation.AlterConfigs : AclOperation.Describe))
+        if (!audited.AllowsOnCluster(needed))
             throw new MirrorException(
                 ErrorCode.ClusterAuthorizationFailed,
-                $"{caller.Principal} needs '{(changes ? "alter-configs" : "describe")}' on the cluster"
+                $"{caller.Principal} needs '{AclText.Of(needed)}' on the cluster"
             );
         if (request.Verb == MirrorVerb.Create)
             CheckReleases(host.Image.Cluster);

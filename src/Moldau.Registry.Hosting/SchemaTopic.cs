@@ -4,6 +4,7 @@ using Moldau.Client.Producing;
 using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 using Moldau.Registry.State;
+using Moldau.Security;
 using Moldau.Services.Topics;
 
 namespace Moldau.Registry.Hosting;
@@ -46,6 +47,17 @@ internal sealed class SchemaTopic : IAsyncDisposable
         follower = new TopicFollower<SchemaRegistry>(new SchemaLog(client, timeout, options, logger), timeout, scheduler, logger);
         writer = new FencedWriter<SchemaRegistry>(client, follower, TransactionalId, scheduler, logger);
     }
+
+    /// <summary>Returns the operation that a permission needs on its topic or on the cluster (docs/design/services.md#subjects).</summary>
+    /// <remarks>Who may read or write the records of a topic may also describe it, and needs its schemas for that.</remarks>
+    public static AclOperation OperationOf(RegistryPermission permission) =>
+        permission.Operation switch
+        {
+            RegistryOperation.Read => AclOperation.Describe,
+            RegistryOperation.Write => AclOperation.Write,
+            RegistryOperation.Delete => AclOperation.Delete,
+            _ => AclOperation.AlterConfigs,
+        };
 
     /// <summary>Begins to follow the topic in the background. To call once, before the first request, which creates the topic.</summary>
     public void Start() =>

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Moldau.Mirroring.Hosting.Copying;
 
 namespace Moldau.Mirroring.Hosting.Coordinating;
@@ -25,6 +26,9 @@ internal sealed record Ending(string Mirror, string TopicId, string SourceId, Da
     public long? ResumesAt(int partition, long copiedEnd) =>
         OffsetGap == 0 ? null : Math.Max(copiedEnd, KnownEnds?.ElementAtOrDefault(partition) ?? 0) + OffsetGap;
 
+    /// <summary>Returns the state of the topic once clients can write.</summary>
+    public TopicState Result() => SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted;
+
     public static Ending Of(MirrorTopic topic, DateTimeOffset at, IReadOnlyList<long>? sourceEnds) =>
         new(topic.Source.Mirror, topic.Id.ToString(), topic.Source.TopicId.ToString(), at, sourceEnds);
 }
@@ -45,25 +49,22 @@ internal sealed record RecordedPoint(long AtMs, string Scope)
 /// <summary>Represents a record of the coordinator's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
 internal readonly record struct StateRecord(string Key, byte[]? Value)
 {
-    public static StateRecord Of(Mirror mirror) =>
-        new($"mirror/{mirror.Definition.Name}", JsonSerializer.SerializeToUtf8Bytes(mirror, NodeJson.Default.Mirror));
+    public static StateRecord Of(Mirror mirror) => Json($"mirror/{mirror.Definition.Name}", mirror, NodeJson.Default.Mirror);
 
     public static StateRecord Of(PartitionKey key, CopyPosition? position) =>
-        new(
-            string.Create(CultureInfo.InvariantCulture, $"position/{key.TopicId}/{key.Partition}"),
-            position is null ? null : JsonSerializer.SerializeToUtf8Bytes(position, NodeJson.Default.CopyPosition)
-        );
+        Json(FormattableString.Invariant($"position/{key.TopicId}/{key.Partition}"), position, NodeJson.Default.CopyPosition);
 
-    public static StateRecord Of(string topic, Ending? ending) =>
-        new($"ending/{topic}", ending is null ? null : JsonSerializer.SerializeToUtf8Bytes(ending, NodeJson.Default.Ending));
+    public static StateRecord Of(string topic, Ending? ending) => Json($"ending/{topic}", ending, NodeJson.Default.Ending);
 
-    public static StateRecord Point(string mirror, RecordedPoint? point) =>
-        new($"point/{mirror}", point is null ? null : JsonSerializer.SerializeToUtf8Bytes(point, NodeJson.Default.RecordedPoint));
+    public static StateRecord Point(string mirror, RecordedPoint? point) => Json($"point/{mirror}", point, NodeJson.Default.RecordedPoint);
 
     public static StateRecord WithoutMirror(string name) => new($"mirror/{name}", null);
 
     /// <summary>Returns what a follower remembers, under a name of its choice. It is deleted with its mirror.</summary>
     public static StateRecord Note(string mirror, string name, byte[]? value) => new($"note/{mirror}/{name}", value);
+
+    private static StateRecord Json<T>(string key, T? value, JsonTypeInfo<T> type) =>
+        new(key, value is null ? null : JsonSerializer.SerializeToUtf8Bytes(value, type));
 }
 
 /// <summary>Contains what the coordinator's topic says. Immutable, and changed only by <see cref="Replay"/>.</summary>
@@ -99,6 +100,12 @@ internal sealed record CoordinatorState
     public IEnumerable<string> NotesOf(string mirror) =>
         Notes.Keys.Where(key => key.StartsWith($"{mirror}/", StringComparison.Ordinal)).Select(key => key[(mirror.Length + 1)..]);
 
+    /// <summary>Returns the position of a partition; null if it has none.</summary>
+    public CopyPosition? PositionOf(string topicId, int partition) => Positions.GetValueOrDefault(new PartitionKey(topicId, partition));
+
+    /// <summary>Returns the endings of a mirror, by the name of the topic.</summary>
+    public IEnumerable<KeyValuePair<string, Ending>> EndingsOf(string mirror) => Endings.Where(each => each.Value.Mirror == mirror);
+
     /// <summary>Returns the ending of a topic; null if this topic has none.</summary>
     public Ending? EndingOf(MirrorTopic topic) =>
         Endings.GetValueOrDefault(topic.Name) is { } ending && ending.TopicId == topic.Id.ToString() ? ending : null;
@@ -124,7 +131,7 @@ internal sealed record CoordinatorState
         ImmutableSortedDictionary<TKey, T> all,
         TKey key,
         StateRecord record,
-        System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type
+        JsonTypeInfo<T> type
     )
         where TKey : notnull => record.Value is null ? all.Remove(key) : all.SetItem(key, JsonSerializer.Deserialize(record.Value, type)!);
 }

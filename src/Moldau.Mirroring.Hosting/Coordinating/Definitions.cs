@@ -60,13 +60,8 @@ internal static class Definitions
         foreach (SurveyedTopic topic in survey.Copied)
             TopicConfigs.Of(topic.Source.Name, topic.Configs, definition.Configs, survey.NotCopied);
         // The caller becomes the owner, and has to learn which ACLs it lacks. The source's credentials show it these names anyway.
-        return (
-            mirror with
-            {
-                SourceClusterId = survey.ClusterId,
-            },
-            new MirrorPreview(survey.ClusterId, topics, survey.NotCopied) { Warnings = warnings }
-        );
+        var preview = new MirrorPreview(survey.ClusterId, topics, survey.NotCopied) { Warnings = warnings };
+        return (mirror with { SourceClusterId = survey.ClusterId }, preview);
     }
 
     /// <summary>Returns the record of a previewed mirror, unless another change has come between.</summary>
@@ -90,7 +85,7 @@ internal static class Definitions
         [
             StateRecord.WithoutMirror(name),
             StateRecord.Point(name, null),
-            .. state.Endings.Where(each => each.Value.Mirror == name).Select(static each => StateRecord.Of(each.Key, null)),
+            .. state.EndingsOf(name).Select(static each => StateRecord.Of(each.Key, null)),
             .. state.NotesOf(name).Select(note => StateRecord.Note(name, note, null)),
         ];
     }

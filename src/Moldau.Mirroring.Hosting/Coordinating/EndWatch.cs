@@ -1,6 +1,5 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Client.Waiting;
 using Moldau.Insight;
 using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Mirroring.Hosting.Following;
@@ -36,7 +35,7 @@ internal sealed class EndWatch : BackgroundLoop
     /// <summary>Returns the offsets that the source has beyond the end of a promoted or failed-over partition.</summary>
     public static long LateIn(CoordinatorState state, Ending ending, int partition, long sourceEnd)
     {
-        CopyPosition? position = state.Positions.GetValueOrDefault(new PartitionKey(ending.TopicId, partition));
+        CopyPosition? position = state.PositionOf(ending.TopicId, partition);
         long end =
             ending.SourceEnds is { } promoted ? promoted.ElementAtOrDefault(partition)
             : position is null ? 0
@@ -49,9 +48,7 @@ internal sealed class EndWatch : BackgroundLoop
     {
         Task turn = Volatile.Read(ref nextTurn).Task;
         Wake();
-        using var limit = new CancellationTokenSource(Limits.PassInterval, host.Time);
-        await turn.OrCancelled(limit.Token)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await turn.EndsWithinAsync(Limits.PassInterval, Scheduler);
     }
 
     /// <inheritdoc/>
@@ -109,7 +106,7 @@ internal sealed class EndWatch : BackgroundLoop
         string mirror = upkeep.Current.Definition.Name;
         Dictionary<string, (string Here, Uuid There)> ids = host.TopicsOf(mirror)
             .ToDictionary(static each => each.Name, static each => ($"{each.Id}", each.Source.TopicId));
-        foreach ((string topic, Ending ending) in stateLog.State.Endings.Where(each => each.Value.Mirror == mirror))
+        foreach ((string topic, Ending ending) in stateLog.State.EndingsOf(mirror))
             ids.TryAdd(topic, (ending.TopicId, Uuid.Parse(ending.SourceId)));
         IEnumerable<TopicPartition> partitions =
             from topic in survey.AtSource.Values

@@ -140,16 +140,10 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
                 continue;
             }
 
+            var first = new CopyPosition(leaderEpoch);
             // Whatever the source has deleted of a partition that was added later is a loss.
-            CopyPosition first =
-                key.Partition < topic.Source.Partitions
-                    ? new(leaderEpoch)
-                    : new(leaderEpoch)
-                    {
-                        Start = 0,
-                        IsBegun = true,
-                        StartsAtTime = false,
-                    };
+            if (key.Partition >= topic.Source.Partitions)
+                first = first with { Start = 0, IsBegun = true, StartsAtTime = false };
             CopyPosition next = sent
                 ?? (known?.LeaderEpoch == leaderEpoch ? known : (known ?? first) with { LeaderEpoch = leaderEpoch, IsSealed = false });
             if (!ReferenceEquals(next, known))
@@ -218,26 +212,23 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
         MirrorTopic[] ending = [.. host.TopicsIn(host.Image).Where(each => state.EndingOf(each) is not null)];
         foreach (MirrorTopic[] chunk in ending.Chunk(ChangesAtOnce))
         {
-            List<Task> changes = [];
-            foreach (MirrorTopic topic in chunk)
-            {
-                if (topic.Mode == WriteMode.Mirror)
-                    changes.Add(host.AlterTopicAsync(topic.Name, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped));
-                else if (topic.Image.Partitions.All(each => IsSealed(state, topic, each.Key, each.Value)))
-                    changes.Add(
-                        host.AlterTopicAsync(
-                            topic.Name,
-                            [.. host.ConfigsOf(topic.Name).Keys.Where(MirrorRules.IsKey).Select(Without)],
-                            stopped
-                        )
-                    );
-            }
-
-            foreach (Task change in changes)
+            foreach (Task change in Array.ConvertAll(chunk, AdvanceAsync))
                 await change;
         }
 
         return ending.Length > 0;
+
+        async Task AdvanceAsync(MirrorTopic topic)
+        {
+            if (topic.Mode == WriteMode.Mirror)
+                await host.AlterTopicAsync(topic.Name, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped);
+            else if (IsSealed(state, topic))
+                await host.AlterTopicAsync(
+                    topic.Name,
+                    [.. host.ConfigsOf(topic.Name).Keys.Where(MirrorRules.IsKey).Select(Without)],
+                    stopped
+                );
+        }
     }
 
     // The metadata has the names, so that a broker knows them before it serves its first request. Returns whether there are any.
@@ -265,8 +256,9 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
 
     private static ConfigChange Without(string key) => new(key, ConfigOperation.Delete, null);
 
-    // By its present leader, which after an unclean election may have another log than the one that was sealed.
-    private static bool IsSealed(CoordinatorState state, MirrorTopic topic, int number, PartitionRegistration partition) =>
-        state.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), number)) is { IsSealed: true } position
-        && position.LeaderEpoch == partition.LeaderEpoch;
+    // By each present leader, which after an unclean election may have another log than the one that was sealed.
+    private static bool IsSealed(CoordinatorState state, MirrorTopic topic) =>
+        topic.Image.Partitions.All(each =>
+            state.PositionOf($"{topic.Id}", each.Key) is { IsSealed: true } position && position.LeaderEpoch == each.Value.LeaderEpoch
+        );
 }

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Mirroring.Hosting.Following;
+using Moldau.Mirroring.Hosting.Following.Acls;
 using Moldau.Mirroring.Hosting.Following.Offsets;
 using Moldau.Mirroring.Hosting.Following.Schemas;
 using Moldau.Protocol;
@@ -63,7 +64,7 @@ internal sealed class MirrorUpkeep : BackgroundLoop
         Ends = new EndWatch(host, stateLog, this, earlier.Ends);
         Loops =
         [
-            .. from each in Followers.Of(mirror.Definition)
+            .. from each in FollowersOf(mirror.Definition)
             select new FollowerLoop(host, this, each, earlier.Followers.FirstOrDefault(known => known.Status.Kind == each.Kind)),
         ];
         renewal = new OffsetRenewal(host, this, stateLog, (OffsetFollower)Offsets.Follower);
@@ -175,10 +176,8 @@ internal sealed class MirrorUpkeep : BackgroundLoop
     public override async Task StopAsync()
     {
         // All are cancelled first, because a promotion holds two of the clients.
-        foreach (
-            Task stopped in (Task[])
-                [base.StopAsync(), Ends.StopAsync(), renewal.StopAsync(), .. Loops.Select(static each => each.StopAsync())]
-        )
+        Task[] stopping = [base.StopAsync(), Ends.StopAsync(), renewal.StopAsync(), .. Loops.Select(static each => each.StopAsync())];
+        foreach (Task stopped in stopping)
             await stopped;
         await Source.CloseAsync();
         await Comparisons.CloseAsync();
@@ -202,6 +201,18 @@ internal sealed class MirrorUpkeep : BackgroundLoop
         // A large source is asked for a fifth of the time at most.
         TimeSpan pause = view.Problem is null ? host.Time.GetElapsedTime(began) * 4 : TimeSpan.Zero;
         return NextTurn.Within(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, Limits.PassInterval.Ticks, Limits.PassInterval.Ticks * 15)));
+    }
+
+    // In the order of their passes.
+    private static IEnumerable<IFollower> FollowersOf(MirrorDefinition definition)
+    {
+        NamePatterns groups = MirrorDefinition.SelectingGroups(definition.Groups);
+        if (definition.Acls)
+            yield return new AclFollower(groups);
+        if (definition.Schemas is { } schemas)
+            yield return new SchemaFollower(schemas);
+        // Last, so that a promotion has the latest offsets. Also without groups to copy, since it waits for the source's consumers.
+        yield return new OffsetFollower(groups);
     }
 
     private void WakeFollowers()

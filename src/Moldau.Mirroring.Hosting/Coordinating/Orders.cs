@@ -80,19 +80,12 @@ internal sealed class Orders(
         if (deleted.Length == 0)
             return null;
         MirrorUpkeep upkeep = coordinator.UpkeepOf(mirror);
+        HashSet<string> names = [.. deleted.Select(static each => each.Name)];
         TopicSurvey survey;
         try
         {
             survey = await upkeep.Source.UseAsync(
-                (source, token) =>
-                    TopicSurvey.TakeAsync(
-                        host,
-                        mirror,
-                        coordinator.StateLog.State,
-                        source,
-                        token,
-                        replaced: [.. deleted.Select(static each => each.Name)]
-                    )
+                (source, token) => TopicSurvey.TakeAsync(host, mirror, coordinator.StateLog.State, source, token, replaced: names)
             );
         }
         catch (KafkaException failure)
@@ -106,7 +99,7 @@ internal sealed class Orders(
                 throw Refusal(topic, refused.Reason);
         }
 
-        survey.Copied.RemoveAll(each => !Array.Exists(deleted, topic => topic.Name == each.Source.Name));
+        survey.Copied.RemoveAll(each => !names.Contains(each.Source.Name));
         return survey;
 
         MirrorException Refusal(TopicStatus topic, string reason) =>
@@ -120,13 +113,12 @@ internal sealed class Orders(
 
     private void Authorize(string topic, TopicStep step)
     {
-        (AclOperation operation, string name) =
-            step == TopicStep.CopyAgain ? (AclOperation.Delete, "delete") : (AclOperation.Alter, "alter");
+        AclOperation operation = step == TopicStep.CopyAgain ? AclOperation.Delete : AclOperation.Alter;
         Access quiet = caller with { IsQuiet = true };
         if ((order.Consent is null ? quiet : caller).Allows(operation, ResourceType.Topic, topic))
             return;
         string which = MayDescribe(topic) ? $"the topic {topic}" : "each of its topics";
-        throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"{caller.Principal} needs '{name}' on {which}");
+        throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"{caller.Principal} needs '{AclText.Of(operation)}' on {which}");
     }
 
     private async Task<MirrorPlan> PlanAsync()
@@ -180,14 +172,10 @@ internal sealed class Orders(
 
     // Topics that have ended and were deleted here. They are copied again only if the order names them, as after a drill.
     private IEnumerable<PlannedTopic> Deleted() =>
-        from each in coordinator.StateLog.State.Endings
-        where each.Value.Mirror == Name && selects(each.Key) && host.Image.Topics.Find(each.Key) is null
-        let state = each.Value.SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted
-        select new PlannedTopic(
-            new TopicStatus(each.Key, each.Value.TopicId, state, []) { EndedAt = each.Value.At },
-            TopicStep.CopyAgain,
-            []
-        );
+        from each in coordinator.StateLog.State.EndingsOf(Name)
+        where selects(each.Key) && host.Image.Topics.Find(each.Key) is null
+        let status = new TopicStatus(each.Key, each.Value.TopicId, each.Value.Result(), []) { EndedAt = each.Value.At }
+        select new PlannedTopic(status, TopicStep.CopyAgain, []);
 
     // Of a topic that goes on, only the transactions before a gap are aborted.
     private IEnumerable<PartitionTransaction> OpenIn(
@@ -221,12 +209,8 @@ internal sealed class Orders(
             using var limit = new CancellationTokenSource(ProducersTime, host.Time);
             try
             {
-                foreach (
-                    (
-                        TopicPartition partition,
-                        IReadOnlyList<ActiveProducer> producers
-                    ) in await host.Here.Admin.Partitions.DescribeProducersAsync([.. led], limit.Token)
-                )
+                PartitionAdmin admin = host.Here.Admin.Partitions;
+                foreach ((TopicPartition partition, var producers) in await admin.DescribeProducersAsync([.. led], limit.Token))
                     all[partition] = producers;
             }
             catch (Exception silent) when (silent is KafkaException or OperationCanceledException)
@@ -250,31 +234,24 @@ internal sealed class Orders(
                 static each => each.Status.Id,
                 static topic => topic.Status.Partitions.Select(static each => each.SourceEnd).ToArray()
             );
-        await coordinator.StateLog.ChangeAsync(
-            state =>
-                [
-                    .. topics
-                        .Where(each => state.EndingOf(each.Topic) is null)
-                        .Select(each =>
-                            StateRecord.Of(
-                                each.Topic.Name,
-                                Ending.Of(each.Topic, now, each.Ends) with
-                                {
-                                    KnownEnds = knownEnds.GetValueOrDefault($"{each.Topic.Id}"),
-                                    OffsetGap = order.OffsetGap,
-                                }
-                            )
-                        ),
-                    .. order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? known)
-                        ? [StateRecord.Of(known with { IsEnded = true })]
-                        : Array.Empty<StateRecord>(),
-                ],
-            coordinator.Stopping
-        );
+        await coordinator.StateLog.ChangeAsync(Endings, coordinator.Stopping);
         coordinator.Wake();
         decided(
             $"has {(order.Action == MirrorAction.Promote ? "promoted" : "failed over")} {Describe(topics.Select(static each => each.Topic.Name))}"
         );
+
+        IEnumerable<StateRecord> Endings(CoordinatorState state)
+        {
+            foreach ((MirrorTopic topic, long[]? ends) in topics.Where(each => state.EndingOf(each.Topic) is null))
+            {
+                long[]? known = knownEnds.GetValueOrDefault($"{topic.Id}");
+                Ending ending = Ending.Of(topic, now, ends) with { KnownEnds = known, OffsetGap = order.OffsetGap };
+                yield return StateRecord.Of(topic.Name, ending);
+            }
+
+            if (order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? current))
+                yield return StateRecord.Of(current with { IsEnded = true });
+        }
     }
 
     private async Task<MirrorPlan> ContinueAsync(MirrorPlan plan, TopicSurvey? replacements)

@@ -17,16 +17,14 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
         string name = mirror.Definition.Name;
         await coordinator.RefreshEndsAsync(mirror);
         Dictionary<PartitionKey, PartitionStatus> reports = await LeaderReports.AskAsync(host, name, wakes);
-        (CoordinatorState state, MetadataImage image, SourceView view) = (
-            coordinator.StateLog.State,
-            host.Image,
-            coordinator.ViewOf(mirror)
-        );
+        CoordinatorState state = coordinator.StateLog.State;
+        MetadataImage image = host.Image;
+        SourceView view = coordinator.ViewOf(mirror);
         Dictionary<string, MirrorTopic> copies = host.TopicsIn(image)
             .Where(each => each.Source.Mirror == name)
             .ToDictionary(static each => each.Name);
         List<TopicStatus> topics = [];
-        foreach (string topic in copies.Keys.Union(state.Endings.Where(each => each.Value.Mirror == name).Select(static each => each.Key)))
+        foreach (string topic in copies.Keys.Union(state.EndingsOf(name).Select(static each => each.Key)))
         {
             MirrorTopic? copy = copies.GetValueOrDefault(topic);
             Ending? ending = copy is null ? state.Endings[topic] : state.EndingOf(copy);
@@ -37,7 +35,10 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
                 .. from each in here.Partitions
                 let key = new PartitionKey(here.Id.ToString(), each.Key)
                 where copy is not null || state.Positions.ContainsKey(key)
-                let status = copy is null ? Ended(state, key, each.Value.Leader, ending!) : Copied(state, key, each.Value.Leader, reports)
+                let leader = each.Value.Leader
+                let status = copy is null
+                    ? Ended(state, key, leader, ending!)
+                    : reports.GetValueOrDefault(key) ?? Unreported(state, key, leader)
                 let known = WithOmissions(status, mirror, topic, state.Positions.GetValueOrDefault(key), view)
                 let end = view.Ends.GetValueOrDefault(key, -1)
                 select ending is null
@@ -127,7 +128,7 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
         select new NotCopied(CopiedKind.Topic, topic, "its copy was deleted here, and is not made again yet") { IsPending = true };
 
     private static TopicState StateOf(Mirror mirror, MirrorTopic? copy, Ending? ending, PartitionStatus[] partitions) =>
-        copy is null ? (ending!.SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted)
+        copy is null ? ending!.Result()
         : ending is not null ? TopicState.Ending
         : Array.Exists(partitions, static each => each.Stop is not null) ? TopicState.Stopped
         : mirror.IsPaused ? TopicState.Paused
@@ -194,16 +195,9 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
         return last with { StableEnd = last.CopiedEnd, LagMs = ending.SourceEnds is null ? last.LagMs : 0 };
     }
 
-    private PartitionStatus Copied(
-        CoordinatorState state,
-        PartitionKey key,
-        int leader,
-        Dictionary<PartitionKey, PartitionStatus> reports
-    ) =>
-        reports.TryGetValue(key, out PartitionStatus? report)
-            ? report
-            : (state.Positions.GetValueOrDefault(key) ?? new CopyPosition(0)).ToStatus(key.Partition, leader, host.NowMs) with
-            {
-                Problem = leader < 0 ? "it has no leader here" : $"broker {leader} has not reported on it",
-            };
+    private PartitionStatus Unreported(CoordinatorState state, PartitionKey key, int leader) =>
+        (state.Positions.GetValueOrDefault(key) ?? new CopyPosition(0)).ToStatus(key.Partition, leader, host.NowMs) with
+        {
+            Problem = leader < 0 ? "it has no leader here" : $"broker {leader} has not reported on it",
+        };
 }

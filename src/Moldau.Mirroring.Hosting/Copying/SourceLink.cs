@@ -77,22 +77,7 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
             cancellation
         );
         foreach (PartitionCopy copy in needing)
-        {
-            if (!configs.TryGetValue(copy.Name.Topic, out IReadOnlyList<ConfigEntry>? entries))
-            {
-                // The copy has the last value that the source has shown. Kafka's default is a day.
-                tombstones[copy.Name.Topic] = (
-                    Math.Min(copy.Partition.Config.DeleteRetentionMs, TimeSpan.MillisecondsPerDay),
-                    host.Time.GetTimestamp()
-                );
-                continue;
-            }
-
-            // Redpanda keeps tombstones for ever while the key has no value, or is -1.
-            string? text = entries.FirstOrDefault(static each => each.Name == DeleteRetention)?.Value;
-            long ms = long.TryParse(text, CultureInfo.InvariantCulture, out long value) && value >= 0 ? value : long.MaxValue;
-            tombstones[copy.Name.Topic] = (ms, host.Time.GetTimestamp());
-        }
+            tombstones[copy.Name.Topic] = (DeleteRetentionOf(copy, configs.GetValueOrDefault(copy.Name.Topic)), host.Time.GetTimestamp());
     }
 
     /// <inheritdoc/>
@@ -185,6 +170,16 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         }
 
         return routes.Values.Sum(static led => led.Count) == wanted.Count;
+    }
+
+    private static long DeleteRetentionOf(PartitionCopy copy, IReadOnlyList<ConfigEntry>? shown)
+    {
+        // The copy has the last value that the source has shown. Kafka's default is a day.
+        if (shown is null)
+            return Math.Min(copy.Partition.Config.DeleteRetentionMs, TimeSpan.MillisecondsPerDay);
+        // Redpanda keeps tombstones for ever while the key has no value, or is -1.
+        string? text = shown.FirstOrDefault(static each => each.Name == DeleteRetention)?.Value;
+        return long.TryParse(text, CultureInfo.InvariantCulture, out long ms) && ms >= 0 ? ms : long.MaxValue;
     }
 
     private static string? ObjectionTo(PartitionCopy copy, ClusterSnapshot known) =>

@@ -5,6 +5,7 @@ using Moldau.Client.Clusters;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Mirroring.Hosting.Coordinating;
+using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 
@@ -117,6 +118,9 @@ internal sealed class TopicSurvey
 
     private void Skip(CopiedKind kind, string topic, string reason) => NotCopied.Add(new NotCopied(kind, topic, reason));
 
+    private void AddRecreated(MirrorTopic here, string evidence) =>
+        Recreated[here.Id] = new CopyStop(StopKind.Recreated, 0, $"{SourceFetcher.OtherTopic}, {evidence}");
+
     private List<(TopicMetadata, MirrorTopic?)> Compare(
         MirrorHost host,
         Mirror mirror,
@@ -172,17 +176,9 @@ internal sealed class TopicSurvey
             else if (replaced.Contains(topic))
                 candidates.Add((there, null));
             else if (here is not null && SourceChecks.IsRecreated(here.Source.TopicId, there.Id))
-                Recreated[here.Id] = new CopyStop(
-                    StopKind.Recreated,
-                    0,
-                    $"the source has another topic with this name, with the id {there.Id}"
-                );
+                AddRecreated(here, $"with the id {there.Id}");
             else if (here?.Source.TopicId == Uuid.Zero && there.Partitions.Count < here.Image.Partitions.Count)
-                Recreated[here.Id] = new CopyStop(
-                    StopKind.Recreated,
-                    0,
-                    "the source has another topic with this name, with fewer partitions"
-                );
+                AddRecreated(here, "with fewer partitions");
             else
                 candidates.Add((there, here));
         }

@@ -127,13 +127,9 @@ internal sealed record ComparedLog(
                 var error = (ErrorCode)(data?.ErrorCode ?? response.ErrorCode);
                 throttleMs = response.ThrottleTimeMs;
                 // A slow object store gives an empty response, which must not be taken for missing records.
-                return
-                [
-                    (
-                        Partition,
-                        error == ErrorCode.None && !(cursor?.End > offset) && throttleMs <= 0 ? ErrorCode.OffsetNotAvailable : error
-                    ),
-                ];
+                if (error == ErrorCode.None && !(cursor?.End > offset) && throttleMs <= 0)
+                    error = ErrorCode.OffsetNotAvailable;
+                return [(Partition, error)];
             },
             cancellation
         );

@@ -24,9 +24,7 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
         // The copy first: whatever it has, or has trimmed, the source had before.
         ComparedLog copy = await DescribeAsync(isSource: false);
         // Read after the end of the copy, since facts are recorded before the append.
-        CopyPosition? position = coordinator.StateLog.State.Positions.GetValueOrDefault(
-            new PartitionKey($"{copy.TopicId}", part.Partition)
-        );
+        CopyPosition? position = coordinator.StateLog.State.PositionOf($"{copy.TopicId}", part.Partition);
         long copiedEnd = position?.FinalEnd ?? (position is null && ending is not null ? 0 : copy.End),
             end = Math.Min(Math.Min(copy.End, copiedEnd), part.To ?? long.MaxValue),
             first = Math.Max(part.From, position?.Start ?? 0);

@@ -97,12 +97,7 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
     }
 
     public Comparison ToResult(long next, long end) =>
-        new(next, end, equal, differences)
-        {
-            Explained = explained,
-
-            OpenKeys = open.ToBytes(),
-        };
+        new(next, end, equal, differences) { Explained = explained, OpenKeys = open.ToBytes() };
 
     /// <summary>Returns in what two records differ; null if they are equal.</summary>
     public static string? PartThatDiffers(in Record one, in Record other) =>

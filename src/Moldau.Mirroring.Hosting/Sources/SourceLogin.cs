@@ -11,21 +11,21 @@ namespace Moldau.Mirroring.Hosting.Sources;
 /// <param name="nodeId">The id of the node, for messages.</param>
 internal sealed class SourceLogin(IReadOnlyDictionary<string, string> stored, AllowedSecrets secrets, int nodeId)
 {
+    /// <summary>Returns the login of a mirror on a node.</summary>
+    public static SourceLogin Of(MirrorDefinition definition, BrokerNode node)
+    {
+        string allowed = node.Options.FileValues().GetValueOrDefault(AllowedSecrets.Key, "");
+        string[] entries = allowed.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return new SourceLogin(definition.SourceConfig, new AllowedSecrets(entries), node.Options.NodeId);
+    }
+
     /// <summary>Returns the properties with the secrets in the place of the references. The files that they name are allowed.</summary>
     /// <exception cref="MirrorException">The properties are invalid, or refer to what this node does not allow or have.</exception>
-    public static KafkaProperties Properties(MirrorDefinition definition, BrokerNode node) => Of(definition, node).Resolve();
-
-    /// <summary>Returns options with the security of the source.</summary>
-    /// <inheritdoc cref="Properties"/>
-    public static ClientOptions ApplyTo(ClientOptions options, MirrorDefinition definition, BrokerNode node) =>
-        Of(definition, node).ApplyTo(options);
-
-    /// <inheritdoc cref="Properties"/>
     public KafkaProperties Resolve() =>
         new(stored.Select(each => KeyValuePair.Create(each.Key, Named(each.Key, () => ResolveProperty(each.Key, each.Value.Trim())))));
 
     /// <summary>Returns options with which each new connection reads the password and the files again, since they may be rotated.</summary>
-    /// <inheritdoc cref="Properties"/>
+    /// <inheritdoc cref="Resolve"/>
     public ClientOptions ApplyTo(ClientOptions options)
     {
         KafkaProperties properties = Resolve();
@@ -44,13 +44,6 @@ internal sealed class SourceLogin(IReadOnlyDictionary<string, string> stored, Al
                 PasswordProvider = _ => Task.FromResult(PasswordOf(Resolve().ToSecurity().Sasl) ?? ""),
             };
         return options with { Security = options.Security with { Tls = tls with { ReadFile = secrets.ReadFile }, Sasl = sasl } };
-    }
-
-    private static SourceLogin Of(MirrorDefinition definition, BrokerNode node)
-    {
-        string allowed = node.Options.FileValues().GetValueOrDefault(AllowedSecrets.Key, "");
-        string[] entries = allowed.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return new SourceLogin(definition.SourceConfig, new AllowedSecrets(entries), node.Options.NodeId);
     }
 
     private static string? PasswordOf(SaslOptions sasl) =>

@@ -86,16 +86,10 @@ internal static class SourceProbe
 
     private static async Task<List<string>> OfGroupsAsync(GroupRequests groups, NamePatterns patterns)
     {
-        List<string> found = [];
-        foreach ((string pattern, string sample) in patterns.Samples)
-        {
-            if (await groups.HidesAsync(sample))
-                found.Add(
-                    $"the source hides groups that match '{pattern}', so their offsets do not follow, and a promotion waits; "
-                        + "grant the mirror's user Describe on them, or change --groups"
-                );
-        }
-
+        List<string> found = (await groups.FindHiddenAsync(patterns)).ConvertAll(static pattern =>
+            $"the source hides groups that match '{pattern}', so their offsets do not follow, and a promotion waits; "
+            + "grant the mirror's user Describe on them, or change --groups"
+        );
         // A source that has never had a group lacks the topic too.
         ErrorCode error = patterns.IsEmpty ? ErrorCode.None : (await groups.DescribeOffsetsTopicAsync()).Error;
         if (error == ErrorCode.TopicAuthorizationFailed || (error != ErrorCode.None && (await groups.ListAsync()).Groups.Count > 0))

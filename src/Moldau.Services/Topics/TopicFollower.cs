@@ -119,7 +119,7 @@ internal sealed class TopicFollower<TState>(TopicReplay<TState> log, TimeSpan ti
     public void Refresh() => wake.Set();
 
     /// <summary>Notes the records that are read from now on in a receipt.</summary>
-    public void Watch(WriteReceipt receipt) => log.Receipt = receipt;
+    public void Watch(WriteReceipt receipt) => log.Watch(receipt);
 
     /// <inheritdoc/>
     public void Dispose() => wake.Dispose();

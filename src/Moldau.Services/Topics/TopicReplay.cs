@@ -52,13 +52,6 @@ internal abstract class TopicReplay<TState>(KafkaClient client, StateTopic topic
     /// <summary>Gets the last view; null until the topic was read to its end once.</summary>
     public TopicView<TState>? View => view;
 
-    /// <summary>Gets or sets where records are noted when they are replayed.</summary>
-    public WriteReceipt? Receipt
-    {
-        get => receipt;
-        set => receipt = value;
-    }
-
     private TimeProvider Time => client.Scheduler.Time;
 
     /// <summary>Reads what was committed since the last call, up to the first open transaction.</summary>
@@ -96,6 +89,9 @@ internal abstract class TopicReplay<TState>(KafkaClient client, StateTopic topic
         currentAt = now;
         return view = new TopicView<TState>(state, found.Id, reader!.Positions());
     }
+
+    /// <summary>Notes the records that are replayed from now on in a receipt. Thread-safe.</summary>
+    public void Watch(WriteReceipt next) => receipt = next;
 
     /// <summary>Closes the consumer. The next record that is read opens another one.</summary>
     public async Task CloseAsync()

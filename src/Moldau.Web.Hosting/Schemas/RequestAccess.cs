@@ -1,5 +1,7 @@
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Registry;
+using Moldau.Registry.Hosting;
 using Moldau.Security;
 
 namespace Moldau.Web.Schemas;
@@ -24,7 +26,7 @@ internal sealed class RequestAccess(SubjectPermissions permissions, TimeSpan age
     public bool Allows(RegistryPermission permission)
     {
         string topic = permission.Topic ?? "";
-        AclOperation operation = OperationOf(permission);
+        AclOperation operation = SchemaTopic.OperationOf(permission);
         if (permission.Operation != RegistryOperation.Read && changes.Add((operation, topic)))
         {
             unrecorded.Add((operation, topic));
@@ -43,13 +45,7 @@ internal sealed class RequestAccess(SubjectPermissions permissions, TimeSpan age
     /// <inheritdoc/>
     public string Explain(RegistryPermission missing)
     {
-        string operation = OperationOf(missing) switch
-        {
-            AclOperation.Describe => "describe",
-            AclOperation.Write => "write",
-            AclOperation.Delete => "delete",
-            _ => "alter-configs",
-        };
+        string operation = AclText.Of(SchemaTopic.OperationOf(missing));
         // Without it, the brokers do not tell what else is allowed.
         if (operation == "alter-configs" && known.GetValueOrDefault(missing.Topic ?? "") is not { Count: > 0 })
             operation = "describe,alter-configs";
@@ -81,14 +77,4 @@ internal sealed class RequestAccess(SubjectPermissions permissions, TimeSpan age
         argument.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-' or ':')
             ? argument
             : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";
-
-    // Who may read or write the records of a topic may also describe it, and needs its schemas for that.
-    private static AclOperation OperationOf(RegistryPermission permission) =>
-        permission.Operation switch
-        {
-            RegistryOperation.Read => AclOperation.Describe,
-            RegistryOperation.Write => AclOperation.Write,
-            RegistryOperation.Delete => AclOperation.Delete,
-            _ => AclOperation.AlterConfigs,
-        };
 }

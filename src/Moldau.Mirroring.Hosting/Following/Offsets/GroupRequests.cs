@@ -44,9 +44,21 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
     public async Task<TopicMetadata> DescribeOffsetsTopicAsync() =>
         (await client.Admin.Topics.DescribeAsync(["__consumer_offsets"], cancellation))[0];
 
-    /// <summary>Returns whether a group of this name would be missing from the list, for lack of an ACL.</summary>
-    /// <remarks>Any broker checks the ACL first. A search for the coordinator would create <c>__consumer_offsets</c>.</remarks>
-    public async Task<bool> HidesAsync(string group)
+    /// <summary>Returns the patterns whose groups would be missing from the list, for lack of an ACL.</summary>
+    public async Task<List<string>> FindHiddenAsync(NamePatterns patterns)
+    {
+        List<string> hidden = [];
+        foreach ((string pattern, string sample) in patterns.Samples)
+        {
+            if (await HidesAsync(sample))
+                hidden.Add(pattern);
+        }
+
+        return hidden;
+    }
+
+    // Any broker checks the ACL first. A search for the coordinator would create __consumer_offsets.
+    private async Task<bool> HidesAsync(string group)
     {
         OffsetFetchResponse response = await requests.AnyAsync(
             $"offsets of group '{group}'",

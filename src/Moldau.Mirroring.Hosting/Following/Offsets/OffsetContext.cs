@@ -20,11 +20,9 @@ internal sealed class OffsetContext(FollowerPass pass, CancellationToken cancell
     /// <summary>Gets the names of the topics for which each group has a note.</summary>
     public ILookup<string, string> NotedTopics { get; } =
         (
-            from name in pass.StateLog.State.NotesOf(pass.Mirror.Definition.Name)
-            let note = OffsetNote.Parse(name)
-            where note is not null
-            join topic in pass.Topics on note!.Value.TopicId equals topic.Id
-            select (note!.Value.Group, topic.Name)
+            from note in OffsetNote.In(pass.StateLog.State, pass.Mirror.Definition.Name)
+            join topic in pass.Topics on note.TopicId equals topic.Id
+            select (note.Group, topic.Name)
         ).ToLookup(static each => each.Group, static each => each.Name, StringComparer.Ordinal);
 
     /// <summary>Gets the partitions whose copy has begun and not stopped.</summary>
@@ -36,7 +34,7 @@ internal sealed class OffsetContext(FollowerPass pass, CancellationToken cancell
         Dictionary<TopicPartition, long> firsts = (
             from topic in pass.Topics
             from each in topic.Image.Partitions
-            let position = pass.StateLog.State.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), each.Key))
+            let position = pass.StateLog.State.PositionOf($"{topic.Id}", each.Key)
             where each.Value.Leader >= 0 && position is { IsBegun: true, Stop: null or { IsAccepted: true } }
             select KeyValuePair.Create(new TopicPartition(topic.Name, each.Key), position.Start)
         ).ToDictionary();

@@ -79,13 +79,13 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         return result;
     }
 
-    /// <summary>Runs commits here that no others overlap, so that a renewal cannot undo a later offset. Thread-safe.</summary>
-    public async Task<T> WriteAsync<T>(Func<Task<T>> commit, CancellationToken cancellation)
+    /// <summary>Commits for some groups here while no other call does, so that a renewal cannot undo a later offset. Thread-safe.</summary>
+    public async Task<(KafkaException? Failure, bool HasTriedAll)> WriteAsync<T>(T[] groups, Func<T, Task> commit, CancellationToken token)
     {
-        await writing.AcquireAsync(1, cancellation);
+        await writing.AcquireAsync(1, token);
         try
         {
-            return await commit();
+            return await Overlap.RunAsync(groups, Lanes, commit);
         }
         finally
         {
@@ -180,10 +180,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
             (KafkaException? unread, bool hasReadAll) = await Overlap.RunAsync(step, Lanes, each => each.PlanAsync(point));
             await context.CheckTopicsAsync(step.SelectMany(static each => each.Written));
             await context.Pass.StateLog.ChangeInStepsAsync(step.SelectMany(static each => each.Notes), cancellation);
-            (KafkaException? unwritten, bool hasWrittenAll) = await WriteAsync(
-                () => Overlap.RunAsync(step, Lanes, static each => each.WriteAsync()),
-                cancellation
-            );
+            (KafkaException? unwritten, bool hasWrittenAll) = await WriteAsync(step, static each => each.WriteAsync(), cancellation);
             findings.Fail(unread ?? unwritten);
             if (!hasReadAll || !hasWrittenAll)
                 return;
@@ -234,14 +231,14 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         TimeProvider time = context.Pass.Host.Time;
         bool sweeps = context.Pass.Final.Count > 0 || sweptAt is not { } at || time.GetElapsedTime(at) >= SweepInterval;
         await CheckListingAsync(context, sweeps, findings);
-        IEnumerable<string> groups = listed.Keys;
+        if (!sweeps || findings.HasFailed)
+            return [.. listed.Keys];
+        sweptAt = time.GetTimestamp();
         // A group whose coordinator moves can be missing from one listing.
-        if (sweeps && !findings.HasFailed)
-            (groups, sweptAt) = (
-                groups.Union(listedBefore).Union(context.NotedTopics.Select(static each => each.Key)),
-                time.GetTimestamp()
-            );
-        return [.. groups.Order(StringComparer.Ordinal)];
+        return
+        [
+            .. listed.Keys.Union(listedBefore).Union(context.NotedTopics.Select(static each => each.Key)).Order(StringComparer.Ordinal),
+        ];
     }
 
     // A listing silently lacks the groups without a coordinator, and those that the user may not describe. The source logs each refusal,
@@ -259,16 +256,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         }
 
         if (sweeps && !findings.HasFailed)
-        {
-            List<string> found = [];
-            foreach ((string pattern, string sample) in patterns.Samples)
-            {
-                if (await context.Source.HidesAsync(sample))
-                    found.Add(pattern);
-            }
-
-            hidden = found;
-        }
+            hidden = await context.Source.FindHiddenAsync(patterns);
 
         ReportHidden(context, findings, "the mirror's user needs Describe on them all");
     }

@@ -1,3 +1,4 @@
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting.Following.Offsets;
@@ -26,6 +27,10 @@ internal sealed record OffsetNote(long LocalAtMs, IReadOnlyDictionary<int, Parti
     /// <summary>Returns the parts of a name; null for the note of another follower.</summary>
     public static (Uuid TopicId, string Group)? Parse(string name) =>
         name.StartsWith(Prefix, StringComparison.Ordinal) && name.Split('/', 3) is [_, var id, var group] ? (Uuid.Parse(id), group) : null;
+
+    /// <summary>Returns the topics and groups for which a mirror has a note.</summary>
+    public static IEnumerable<(Uuid TopicId, string Group)> In(CoordinatorState state, string mirror) =>
+        state.NotesOf(mirror).Select(Parse).OfType<(Uuid, string)>();
 
     /// <summary>Reads a note, and ignores what a later release appends to it.</summary>
     public static OffsetNote Read(byte[]? bytes)

@@ -31,23 +31,16 @@ internal sealed class OffsetRenewal(MirrorHost host, MirrorUpkeep upkeep, StateL
         string name = mirror.Definition.Name;
         IGrouping<string, MirrorTopic>[] groups =
         [
-            .. from key in stateLog.State.NotesOf(name)
-            let note = OffsetNote.Parse(key)
-            where note is not null
-            join topic in host.TopicsOf(name) on note!.Value.TopicId equals topic.Id
-            where !follower.Dropped.Contains((note!.Value.Group, topic.Name))
-            where host.Allows(mirror.Owner, AclOperation.Read, ResourceType.Group, note!.Value.Group)
-            group topic by note!.Value.Group,
+            .. from note in OffsetNote.In(stateLog.State, name)
+            join topic in host.TopicsOf(name) on note.TopicId equals topic.Id
+            where !follower.Dropped.Contains((note.Group, topic.Name))
+            where host.Allows(mirror.Owner, AclOperation.Read, ResourceType.Group, note.Group)
+            group topic by note.Group,
         ];
         var here = new GroupRequests(host.Here, stopped);
         KafkaException? failure = null;
         foreach (IGrouping<string, MirrorTopic>[] step in groups.Chunk(OffsetFollower.Lanes))
-        {
-            failure = (
-                await follower.WriteAsync(() => Overlap.RunAsync(step, step.Length, each => RenewAsync(here, name, each)), stopped)
-            ).Failure
-                ?? failure;
-        }
+            failure = (await follower.WriteAsync(step, each => RenewAsync(here, name, each), stopped)).Failure ?? failure;
 
         if (failure is null)
             return NextTurn.After(Interval);

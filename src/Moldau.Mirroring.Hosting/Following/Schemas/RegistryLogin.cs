@@ -67,7 +67,7 @@ internal sealed class RegistryLogin(MirrorHost host, MirrorDefinition definition
 
     private Session Create(Uri address)
     {
-        KafkaProperties properties = SourceLogin.Properties(definition, host.Node);
+        KafkaProperties properties = SourceLogin.Of(definition, host.Node).Resolve();
         var handler = new DirectHttp(Limits.RequestTime / 2);
         try
         {

@@ -132,22 +132,13 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
         public bool Allows(RegistryPermission permission) =>
             host.Allows(
                 owner,
-                OperationOf(permission),
+                SchemaTopic.OperationOf(permission),
                 permission.Topic is null ? ResourceType.Cluster : ResourceType.Topic,
                 permission.Topic ?? AclEntry.ClusterName
             );
 
         public string Explain(RegistryPermission missing) =>
-            $"the mirror's owner {owner} lacks '{AclText.Of(OperationOf(missing))}' on the "
+            $"the mirror's owner {owner} lacks '{AclText.Of(SchemaTopic.OperationOf(missing))}' on the "
             + (missing.Topic is null ? "cluster" : $"topic {missing.Topic}");
-
-        private static AclOperation OperationOf(RegistryPermission permission) =>
-            permission.Operation switch
-            {
-                RegistryOperation.Read => AclOperation.Describe,
-                RegistryOperation.Write => AclOperation.Write,
-                RegistryOperation.Delete => AclOperation.Delete,
-                _ => AclOperation.AlterConfigs,
-            };
     }
 }
