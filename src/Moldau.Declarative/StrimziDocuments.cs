@@ -8,14 +8,6 @@ namespace Moldau.Declarative;
 /// <param name="warn">Called for each resource that is skipped.</param>
 internal sealed class StrimziDocuments(string secretFolder, Action<string> warn)
 {
-    private static readonly string[] QuotaKeys =
-    [
-        "producer_byte_rate",
-        "consumer_byte_rate",
-        "request_percentage",
-        "controller_mutation_rate",
-    ];
-
     private string? cluster;
 
     /// <summary>Gets whether there is a <c>KafkaTopic</c> or a <c>KafkaUser</c>.</summary>
@@ -192,8 +184,8 @@ internal sealed class StrimziDocuments(string secretFolder, Action<string> warn)
 
     private static YamlValue? Quotas(YamlValue user, YamlValue quotas)
     {
-        YamlFields fields = quotas.AsFields(QuotaKeys);
-        YamlValue quota = YamlValue.MapOf(quotas.Place, [("user", user), .. QuotaKeys.Select(key => (key, fields[key]))]);
+        YamlFields fields = quotas.AsFields(QuotaKind.UserLimitKeys);
+        YamlValue quota = YamlValue.MapOf(quotas.Place, [("user", user), .. QuotaKind.UserLimitKeys.Select(key => (key, fields[key]))]);
         return quota.Entries!.Count > 1 ? new YamlValue(quotas.Place) { Items = [quota] } : null;
     }
 }

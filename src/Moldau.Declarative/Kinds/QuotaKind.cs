@@ -14,14 +14,16 @@ internal sealed class QuotaKind : ResourceKind
     // In the order of QuotaEntityType.
     private static readonly string[] EntityKeys = ["user", "client-id", "ip"];
 
-    private static readonly string[] LimitKeys =
+    /// <summary>The limits that a user or a client id can have.</summary>
+    public static readonly string[] UserLimitKeys =
     [
         "producer_byte_rate",
         "consumer_byte_rate",
         "request_percentage",
         "controller_mutation_rate",
-        "connection_creation_rate",
     ];
+
+    private static readonly string[] LimitKeys = [.. UserLimitKeys, "connection_creation_rate"];
 
     private readonly Declared<ClientQuota> declared = new(Noun);
 

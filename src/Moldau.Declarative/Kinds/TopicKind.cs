@@ -144,16 +144,8 @@ internal sealed class TopicKind : ResourceKind
             long size = 1L + (topic.Partitions ?? 50) + configs.Count;
             if ((records += size) > RecordsPerRequest)
                 (records, batch) = (size, AddBatch(batch, planner));
-            batch.Add(
-                (
-                    topic,
-                    request,
-                    new ResourceChange(ChangeAction.Create, Noun, topic.Name)
-                    {
-                        Fields = [.. numbers.Where(static each => each.After is not null), .. configs.Select(static each => each.Shown)],
-                    }
-                )
-            );
+            FieldChange[] fields = [.. numbers.Where(static each => each.After is not null), .. configs.Select(static each => each.Shown)];
+            batch.Add((topic, request, new ResourceChange(ChangeAction.Create, Noun, topic.Name) { Fields = fields }));
         });
         AddBatch(batch, planner);
     }
@@ -179,15 +171,12 @@ internal sealed class TopicKind : ResourceKind
             }));
         return [];
 
-        static void Check(TopicCreation result) =>
-            (
-                result.Error == ErrorCode.TopicAlreadyExists
-                    ? result with
-                    {
-                        Message = "it is not listed, which needs describe on it, or it has just been created",
-                    }
-                    : result
-            ).ThrowIfFailed();
+        static void Check(TopicCreation result)
+        {
+            if (result.Error == ErrorCode.TopicAlreadyExists)
+                result = result with { Message = "it is not listed, which needs describe on it, or it has just been created" };
+            result.ThrowIfFailed();
+        }
     }
 
     private static List<SettingChange> Compare(Topic topic, ExistingTopics existing, Planner planner)

@@ -38,16 +38,15 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
         get
         {
             // Brokers list resources and configs in different orders.
-            IEnumerable<string> changes = Changes
-                .Select(static change =>
-                    change with
-                    {
-                        Fields = [.. change.Fields.OrderBy(static each => each.Key, StringComparer.Ordinal)],
-                    }
-                )
-                .Select(static change => $"{change.Id} {ToJson(change with { Risks = [] }).ToJsonString()} {change.Risks.Count}")
-                .Order(StringComparer.Ordinal);
-            return ConsentCode.Of(ConsentForm.Resources, changes.Prepend(clusterId));
+            IEnumerable<string> changes =
+                from change in Changes
+                let ordered = change with
+                {
+                    Fields = [.. change.Fields.OrderBy(static each => each.Key, StringComparer.Ordinal)],
+                    Risks = [],
+                }
+                select $"{change.Id} {ToJson(ordered).ToJsonString()} {change.Risks.Count}";
+            return ConsentCode.Of(ConsentForm.Resources, changes.Order(StringComparer.Ordinal).Prepend(clusterId));
         }
     }
 
