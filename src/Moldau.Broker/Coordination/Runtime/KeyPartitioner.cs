@@ -1,3 +1,5 @@
+using Moldau.Encodings;
+
 namespace Moldau.Broker.Coordination.Runtime;
 
 /// <summary>
@@ -8,10 +10,7 @@ internal static class KeyPartitioner
     /// <summary>Returns the absolute value of Java's <c>String.hashCode</c>, modulo the number of partitions.</summary>
     public static int Partition(string key, int partitions)
     {
-        int hash = 0;
-        foreach (char unit in key)
-            hash = unchecked((31 * hash) + unit);
-
+        int hash = JavaMapOrder.HashOf(key);
         // Kafka takes 0 for the one hash that has no positive counterpart.
         return (hash == int.MinValue ? 0 : Math.Abs(hash)) % partitions;
     }
