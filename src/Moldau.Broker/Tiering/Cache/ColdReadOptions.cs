@@ -24,12 +24,6 @@ internal sealed record ColdReadOptions
     /// <summary>Gets how much the cache keeps of what scans have read, for readers that are close behind them.</summary>
     public long BehindScanBytes { get; init; } = 32 << 20;
 
-    /// <summary>
-    /// Gets how many bytes of scans stay in memory, if the budget allows it: what one scan reads ahead and keeps behind, with room to
-    /// spare.
-    /// </summary>
-    public long ScanMemoryBytes { get; init; } = 128 << 20;
-
     /// <summary>Gets the number of files in the cache. Each is open.</summary>
     public int MaxFiles { get; init; } = 1024;
 

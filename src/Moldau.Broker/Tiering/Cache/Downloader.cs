@@ -1,5 +1,6 @@
 using System.Numerics;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tiering.Cache;
@@ -14,9 +15,7 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     private readonly Slots turns = new(options.MaxDownloads);
     private readonly DownloadBackoff backoff = new(scheduler);
     private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromSeconds(30), burst: 3);
-    private readonly SharedOutcome stopped = new();
-    private int tasks = 1; // one until the stop
-    private int isStopping;
+    private readonly WorkCounter tasks = new();
     private int pendingReads;
 
     /// <summary>Gets the token that is cancelled at the stop.</summary>
@@ -44,7 +43,7 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     /// <summary>Starts work on the scheduler, and passes its failure, or null, to <paramref name="ended"/>.</summary>
     public void Start(Func<Task> work, Action<TierException?>? ended = null)
     {
-        Interlocked.Increment(ref tasks);
+        tasks.Begin();
         _ = scheduler.Start("cold read", async () =>
         {
             try
@@ -54,7 +53,7 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
             }
             finally
             {
-                Leave();
+                tasks.End();
             }
         });
     }
@@ -92,15 +91,11 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     }
 
     /// <summary>Cancels all work and waits for its end. Later downloads fail.</summary>
-    public Task StopAsync()
+    public async Task StopAsync()
     {
-        if (Interlocked.Exchange(ref isStopping, 1) == 0)
-        {
-            stop.Cancel();
-            Leave();
-        }
-
-        return stopped.WaitAsync(CancellationToken.None);
+        stop.Cancel();
+        // Awaited, because Task.WhenAll of the counter's own task would continue outside the scheduler.
+        await tasks.IdleAsync();
     }
 
     private static async Task<TierException?> TryAsync(Func<Task> work)
@@ -137,11 +132,5 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
                 logger.ColdDownloadFailed(failure.Message, times);
             throw failure;
         }
-    }
-
-    private void Leave()
-    {
-        if (Interlocked.Decrement(ref tasks) == 0)
-            stopped.End();
     }
 }

@@ -10,6 +10,9 @@ namespace Moldau.Broker.Tiering.Cache;
 /// </summary>
 internal sealed class ScanMemory(ColdReadOptions options)
 {
+    // What one scan reads ahead and keeps behind, with room to spare.
+    private const long BytesMax = 128 << 20;
+
     private readonly MemoryShare share = options.Memory.ColdReads;
     private long bytes;
 
@@ -19,7 +22,7 @@ internal sealed class ScanMemory(ColdReadOptions options)
         int size = buffer.Capacity;
         // Two downloads always have room, so that none waits for a client that does not read its response.
         long room = Math.Min(share.Limit / 2, share.Limit - 2L * options.BlockBytes);
-        if (Interlocked.Add(ref bytes, size) > Math.Min(options.ScanMemoryBytes, room))
+        if (Interlocked.Add(ref bytes, size) > Math.Min(BytesMax, room))
         {
             Interlocked.Add(ref bytes, -size);
             return null;

@@ -15,7 +15,7 @@ internal sealed class SharedOutcome
     public bool HasSucceeded => hasSucceeded;
 
     /// <summary>Ends all waits. Only the first call has an effect.</summary>
-    public void End(TierException? failed = null)
+    public void End(TierException? failed)
     {
         List<TaskCompletionSource>? woken;
         lock (gate)
