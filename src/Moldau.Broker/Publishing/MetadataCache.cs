@@ -12,7 +12,6 @@ namespace Moldau.Broker.Publishing;
 internal sealed class MetadataCache
 {
     private readonly Lock gate = new();
-    private readonly PriorityQueue<TaskCompletionSource, long> waiting = new();
     private readonly List<(Func<MetadataImage, bool> Holds, TaskCompletionSource Done)> conditions = [];
     private volatile MetadataImage image = MetadataImage.Empty;
     private volatile DemotionSet demotions = DemotionSet.Empty;
@@ -55,12 +54,6 @@ internal sealed class MetadataCache
             haveBrokersChanged = !ReferenceEquals(image.Cluster, next.Cluster) || demoted != demotions;
             demotions = demoted;
             image = next;
-            while (waiting.TryPeek(out TaskCompletionSource? first, out long offset) && offset <= next.Provenance.LastContainedOffset)
-            {
-                waiting.Dequeue();
-                first.SetResult();
-            }
-
             conditions.RemoveAll(condition => condition.Holds(next) && condition.Done.TrySetResult());
         }
 
@@ -72,17 +65,7 @@ internal sealed class MetadataCache
     /// Completes when this node has applied the metadata log up to an offset, so that a client finds a change in effect when it gets the
     /// response.
     /// </summary>
-    public Task WaitForAsync(long offset)
-    {
-        lock (gate)
-        {
-            if (image.Provenance.LastContainedOffset >= offset)
-                return Task.CompletedTask;
-            var wait = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            waiting.Enqueue(wait, offset);
-            return wait.Task;
-        }
-    }
+    public Task WaitForAsync(long offset) => WaitUntilAsync(current => current.Provenance.LastContainedOffset >= offset);
 
     /// <summary>Completes when the image satisfies a condition.</summary>
     public Task WaitUntilAsync(Func<MetadataImage, bool> condition)
