@@ -12,7 +12,7 @@ internal sealed class ApiStatistics
     /// <summary>Gets the recent values by <see cref="RequestMeasure"/>.</summary>
     public RecentValues[] Measures { get; } = [.. Enum.GetValues<RequestMeasure>().Select(static _ => new RecentValues())];
 
-    public long Requests { get; private set; }
+    public long Requests => versions.Sum();
 
     /// <summary>Gets the number of requests by version.</summary>
     public IReadOnlyList<long> Versions => versions;
@@ -21,11 +21,7 @@ internal sealed class ApiStatistics
     public IEnumerable<KeyValuePair<short, long>> Errors => errors;
 
     /// <summary>Counts a request.</summary>
-    public void Count(short version)
-    {
-        Requests++;
-        versions[Math.Clamp(version, (short)0, (short)(versions.Length - 1))]++;
-    }
+    public void Count(short version) => versions[Math.Clamp(version, (short)0, (short)(versions.Length - 1))]++;
 
     /// <summary>Counts errors in a response.</summary>
     public void Count(short error, long times) => errors[error] = errors.GetValueOrDefault(error) + times;
@@ -33,7 +29,6 @@ internal sealed class ApiStatistics
     /// <summary>Adds the counts of the same API on another thread.</summary>
     public void Add(ApiStatistics other)
     {
-        Requests += other.Requests;
         for (int i = 0; i < versions.Length; i++)
             versions[i] += other.versions[i];
         for (int i = 0; i < Measures.Length; i++)

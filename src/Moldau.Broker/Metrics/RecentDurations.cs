@@ -3,9 +3,6 @@ namespace Moldau.Broker.Metrics;
 /// <summary>Collects durations for a summary, in which older ones count less and less. Thread-safe.</summary>
 internal sealed class RecentDurations(TimeProvider time)
 {
-    /// <summary>The divisor that converts the values of <see cref="Read"/> to milliseconds.</summary>
-    public const double PerMillisecond = 1000;
-
     private readonly Lock gate = new();
     private readonly RecentValues values = new();
     private long agedAt = time.GetTimestamp();
@@ -16,8 +13,8 @@ internal sealed class RecentDurations(TimeProvider time)
             values.Add(duration.TotalMicroseconds, 1);
     }
 
-    /// <summary>Returns a copy of the durations, in microseconds.</summary>
-    public RecentValues Read()
+    /// <summary>Adds the summary to a sink, in milliseconds.</summary>
+    public void Collect(MetricSink sink)
     {
         var read = new RecentValues();
         lock (gate)
@@ -31,6 +28,6 @@ internal sealed class RecentDurations(TimeProvider time)
             read.Add(values);
         }
 
-        return read;
+        sink.Add(read, RequestStatistics.MicrosecondsPerMs);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
                 $"{Verification}TimeMs",
                 "ms",
                 "Time for which the first write of a transaction to a partition waits for the transaction coordinator.",
-                sink => sink.Add(coordinators.Verifier.Durations.Read(), RecentDurations.PerMillisecond)
+                coordinators.Verifier.Durations.Collect
             ),
         ];
 

@@ -16,7 +16,7 @@ internal static class FlushMetrics
             "kafka.log.LogFlushStats.LogFlushRateAndTimeMs",
             "ms",
             "Time of flushes: until the disk had what was written. Writes with acks=all wait for it.",
-            sink => sink.Add(flushes.Read(), RecentDurations.PerMillisecond)
+            flushes.Collect
         );
     }
 }

@@ -24,8 +24,11 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
             Counter($"{Group}RecordAcknowledgementsPerSec", "{record}", "Records that members have acknowledged.", sink =>
                 sink.AddEach(Types, type => statistics.CountOf(type), "ackType", static type => type.ToString())
             ),
-            Summary($"{Group}PartitionLoadTimeMs", "ms", "Time until the state of a partition was loaded for a group.", sink =>
-                sink.Add(statistics.LoadTimes.Read(), RecentDurations.PerMillisecond)
+            Summary(
+                $"{Group}PartitionLoadTimeMs",
+                "ms",
+                "Time until the state of a partition was loaded for a group.",
+                statistics.LoadTimes.Collect
             ),
             OfDeadLetters("RecordCount", "{record}", "Records that were written to a dead letter topic.", static counts => counts.Records),
             OfDeadLetters(
