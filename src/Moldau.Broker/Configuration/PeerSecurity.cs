@@ -4,13 +4,6 @@ using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;
 
-/// <summary>Provides the keystores and truststores that the listeners for nodes have accepted. Thread-safe.</summary>
-internal interface IAcceptedStores
-{
-    /// <summary>Returns the accepted contents of a file; null if no such listener uses the file.</summary>
-    byte[]? FileAt(string path);
-}
-
 /// <summary>
 /// Provides how this node connects to others, with the dynamic configuration. If a change makes it invalid, the last one stays.
 /// Thread-safe.
@@ -24,8 +17,9 @@ internal sealed class PeerSecurity
     /// <summary>Initializes the provider.</summary>
     /// <param name="config">The configuration.</param>
     /// <param name="introduction">The introduction that the connections present.</param>
-    /// <param name="accepted">Preferred to the files: presenting a certificate that a listener refuses would lock this node out.</param>
-    public PeerSecurity(DynamicConfig config, NodeIntroduction introduction, IAcceptedStores? accepted = null)
+    /// <param name="accepted">Returns the contents of a file as the listeners for nodes have accepted them, or null. Preferred to the
+    /// file, because presenting a certificate that a listener refuses would lock this node out.</param>
+    public PeerSecurity(DynamicConfig config, NodeIntroduction introduction, Func<string, byte[]?>? accepted = null)
     {
         this.config = config;
         brokers = new Cached(values => Complete(NodeSecurity.ToBrokers(values)), config);
@@ -41,7 +35,7 @@ internal sealed class PeerSecurity
                 () => introduction
             );
 
-        byte[] ReadStore(string path) => accepted?.FileAt(path) ?? File.ReadAllBytes(path);
+        byte[] ReadStore(string path) => accepted?.Invoke(path) ?? File.ReadAllBytes(path);
     }
 
     /// <summary>Gets or sets the id of this node's cluster. Until it is known, connections do not check which node answers.</summary>

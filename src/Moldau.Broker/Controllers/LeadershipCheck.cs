@@ -125,13 +125,8 @@ internal sealed class LeadershipCheck(
     // Logs the cause, and returns false.
     private bool Unconfirmed(string? ofIsr, CancellationToken cancellation)
     {
-        int times;
-        lock (gate)
-        {
-            if (cancellation.IsCancellationRequested || !warnings.ShouldLog(out times))
-                return false;
-        }
-
+        if (cancellation.IsCancellationRequested || !warnings.ShouldLog(out int times))
+            return false;
         string ofQuorum =
             session.MayHaveEnded ? "the controller has accepted no heartbeat within half of broker.session.timeout.ms"
             : isAwaitingMetadata ? "it has not applied the latest metadata in time"

@@ -49,7 +49,7 @@ internal sealed class NodeContext(
     public DynamicConfig DynamicConfig { get; } = new(options, logger);
 
     /// <summary>Gets how this node connects to others.</summary>
-    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig, Introduction, Tls);
+    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig, Introduction, Tls.FileAt);
 
     /// <summary>Gets the certificates of the listeners. All threads get the same instance.</summary>
     public TlsListeners Tls => LazyInitializer.EnsureInitialized(ref tls, () => new TlsListeners(this));

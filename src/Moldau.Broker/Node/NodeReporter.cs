@@ -60,8 +60,10 @@ internal sealed class NodeReporter(
 
     /// <summary>Returns a report. Takes time in proportion to the clients and partitions: not for a socket thread.</summary>
     public NodeReport Report(InsightParts parts) =>
-        ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics) with
+        ReadActivity(parts) with
         {
+            Gauges = parts.HasFlag(InsightParts.Gauges) ? ReportedMetrics.Gauges(metrics) : [],
+            Metrics = parts.HasFlag(InsightParts.Metrics) ? ReportedMetrics.Text(metrics) : null,
             Backup = parts.HasFlag(InsightParts.Tier) ? backup?.Backup.Report() : null,
             Integrity = parts.HasFlag(InsightParts.Integrity) ? integrity.Reporter.Report() : null,
             Settings = parts.HasFlag(InsightParts.Settings) ? ClusterWideSettings.Report(context.Options, context.Store?.Address) : null,

@@ -9,7 +9,7 @@ using Moldau.Services.Tls;
 namespace Moldau.Broker.Node;
 
 /// <summary>Reads the certificates of the listeners that use TLS, and replaces them when the configuration or their files change.</summary>
-internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
+internal sealed class TlsListeners(NodeContext node)
 {
     /// <summary>Interval at which the files of certificates are read again.</summary>
     private static readonly TimeSpan CertificateCheck = TimeSpan.FromSeconds(10);
@@ -59,6 +59,7 @@ internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
         }
     }
 
+    /// <summary>Returns the accepted contents of a keystore or truststore; null if no listener for nodes uses it. Thread-safe.</summary>
     public byte[]? FileAt(string path) =>
         ofNodes.Select(each => each.Contents.FileAt(path)).FirstOrDefault(static found => found is not null);
 

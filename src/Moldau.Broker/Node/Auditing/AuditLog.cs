@@ -45,9 +45,6 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
         Wake();
     }
 
-    /// <summary>Completes when everything that was recorded has been written, or has been given up.</summary>
-    public Task CompleteAsync() => Idle;
-
     /// <summary>Gives up what cannot be written now. Called when the node stops.</summary>
     /// <returns>The number of records that are missing at the end.</returns>
     public async Task<int> CloseAsync()

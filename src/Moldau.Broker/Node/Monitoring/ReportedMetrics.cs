@@ -4,21 +4,14 @@ using Moldau.Insight;
 
 namespace Moldau.Broker.Node.Monitoring;
 
-/// <summary>Adds metrics to the report of a node, which has them also without <c>moldau.metrics.listener</c>.</summary>
+/// <summary>Reads metrics for the report of a node, which has them also without <c>moldau.metrics.listener</c>.</summary>
 internal static class ReportedMetrics
 {
     /// <summary>The size from which no further metric is added. Those of partitions come late, and are the large ones.</summary>
     private const int TextBytes = 4 * 1024 * 1024;
 
-    /// <summary>Returns the report with the metrics that were asked for.</summary>
-    public static NodeReport AddTo(NodeReport report, InsightParts parts, NodeMetrics metrics) =>
-        report with
-        {
-            Gauges = parts.HasFlag(InsightParts.Gauges) ? Gauges(metrics) : [],
-            Metrics = parts.HasFlag(InsightParts.Metrics) ? Text(metrics) : null,
-        };
-
-    private static List<NodeGauge> Gauges(NodeMetrics metrics)
+    /// <summary>Returns the series of the metrics in <see cref="NodeGauge.Names"/>.</summary>
+    public static List<NodeGauge> Gauges(NodeMetrics metrics)
     {
         List<NodeGauge> gauges = [];
         foreach (MetricFamily family in metrics.Families.Where(static each => NodeGauge.Names.Contains(each.PrometheusName)))
@@ -26,7 +19,8 @@ internal static class ReportedMetrics
         return gauges;
     }
 
-    private static string Text(NodeMetrics metrics)
+    /// <summary>Returns all metrics in the text format of Prometheus.</summary>
+    public static string Text(NodeMetrics metrics)
     {
         var text = new TextBuffer();
         var writer = new PrometheusText(text);

@@ -17,6 +17,6 @@ internal sealed class AuditPart(NodeContext node) : NodePart
         if (!clean)
             return;
         foreach (AuditLog audit in node.Audits)
-            await audit.CompleteAsync().EndsWithinAsync(AuditStopTime, node.Scheduler);
+            await audit.Idle.EndsWithinAsync(AuditStopTime, node.Scheduler);
     }
 }

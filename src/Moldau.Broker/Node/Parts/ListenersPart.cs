@@ -35,9 +35,6 @@ internal sealed class ListenersPart(
     /// <summary>Gets the network server. Set by the start.</summary>
     public NetworkServer Network => network!;
 
-    /// <summary>Gets the certificates of the listeners that use TLS. Set by the start.</summary>
-    public IReadOnlyList<ListenerTls> Certificates => node.Tls.All;
-
     /// <summary>Gets the handlers of all parts. Empty until the node serves the first listeners.</summary>
     public HandlerTable Table { get; private set; } = new([]);
 

@@ -98,7 +98,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
             case ListenersPart listeners:
                 Metrics.Add(new ConnectionMetrics(listeners, node).Create());
                 Metrics.Add(new MemoryMetrics(node.Memory, listeners.Network).Create());
-                Metrics.Add(new CertificateMetrics(listeners.Certificates, node.Scheduler.Time).Create());
+                Metrics.Add(new CertificateMetrics(node.Tls.All, node.Scheduler.Time).Create());
                 Metrics.Add(new QuotaMetrics(node.Quotas).Create());
                 Metrics.Add([new NodeOutlook(node, Part<StoragePart>()!, parts).CreateMetric()]);
                 break;

@@ -12,17 +12,15 @@ internal sealed class RepairPart(
     TieringPart? tiering
 ) : NodePart
 {
-    private ReplicaRepair? repair;
-
     /// <summary>Gets the repairs of replicas. Set by the start.</summary>
-    public ReplicaRepair Repair => repair!;
+    public ReplicaRepair Repair { get; private set; } = null!;
 
     /// <summary>Gets the repairs of remote segments; null without a store.</summary>
     public TierRepair? TierRepair => tiering?.Repair;
 
     public override Task StartAsync(CancellationToken cancellation)
     {
-        repair = new ReplicaRepair(
+        Repair = new ReplicaRepair(
             storage.Store,
             storage.Partitions,
             new RepairServices(replication.NewRepairSources(), suspension.Check, node.Damage, node.Scheduler)
@@ -39,9 +37,9 @@ internal sealed class RepairPart(
 
     public override async Task StopAsync(bool clean)
     {
-        if (repair is null)
+        if (Repair is null)
             return;
-        storage.Events.LogDamaged -= repair.Wake;
-        await Task.WhenAll(repair.StopAsync(), TierRepair?.StopAsync() ?? Task.CompletedTask);
+        storage.Events.LogDamaged -= Repair.Wake;
+        await Task.WhenAll(Repair.StopAsync(), TierRepair?.StopAsync() ?? Task.CompletedTask);
     }
 }

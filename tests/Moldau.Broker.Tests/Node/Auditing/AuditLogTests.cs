@@ -21,7 +21,7 @@ public sealed class AuditLogTests
             var alice = new Access(new Principal(Principal.User, "alice"), "10.0.0.1", AllowAll.Instance);
             log.Record(alice, AclOperation.Read, ResourceType.Topic, "orders", false);
             log.Record(alice, AclOperation.Write, ResourceType.Topic, "orders", true);
-            await log.CompleteAsync();
+            await log.Idle;
             JsonNode[] lines = Read(files);
             Assert.Equal(expected, lines.Length);
             Assert.Equal(
@@ -43,7 +43,7 @@ public sealed class AuditLogTests
             // Nothing is written before the first await.
             for (int i = 0; i < Limits.QueuedAuditEntries + 5; i++)
                 log.Record(Access.None, AclOperation.Read, ResourceType.Topic, "t", false);
-            await log.CompleteAsync();
+            await log.Idle;
             JsonNode[] lines = Read(files);
             Assert.Equal((Limits.QueuedAuditEntries, 5), (lines.Length, (int)lines[0]["notRecordedBefore"]!));
         });
@@ -53,7 +53,7 @@ public sealed class AuditLogTests
         {
             log.Record(Access.None, AclOperation.ClusterAction, ResourceType.Cluster, Access.ClusterName, true);
             log.Record(Access.None, AclOperation.ClusterAction, ResourceType.Cluster, Access.ClusterName, false);
-            await log.CompleteAsync();
+            await log.Idle;
             Assert.False((bool)Assert.Single(Read(files))["allowed"]!);
         });
 
