@@ -19,24 +19,27 @@ internal sealed class PartitionsPart(
     Func<CoordinatorsPart> coordinators
 ) : NodePart
 {
+    private DirectoryAssignments? assignments;
     private ReplicaMover? mover;
+    private IsrChangeSender? isrChanges;
     private BackgroundLoop? isrExpiry;
+    private FetchSessionCache? fetchSessions;
 
     /// <summary>Gets the reports of log directories to the controller. Set by the start.</summary>
-    public DirectoryAssignments Assignments { get; private set; } = null!;
+    public DirectoryAssignments Assignments => assignments!;
 
     /// <summary>Gets the changes of ISRs that this node has requested. Set by the start.</summary>
-    public IsrChangeSender IsrChanges { get; private set; } = null!;
+    public IsrChangeSender IsrChanges => isrChanges!;
 
     /// <summary>Gets what gives up the leaderships of this node. Set by the start.</summary>
     public LeaderHandOver HandOver { get; private set; } = null!;
 
     /// <summary>Gets the fetch sessions; null until the node serves requests.</summary>
-    public FetchSessionCache? FetchSessions { get; private set; }
+    public FetchSessionCache? FetchSessions => fetchSessions;
 
     private long LagMs => node.Options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
 
-    public override IEnumerable<ResourceUse> Resources => FetchSessions is null ? [] : [FetchSessions.Use()];
+    public override IEnumerable<ResourceUse> Resources => fetchSessions is null ? [] : [fetchSessions.Use()];
 
     public override IEnumerable<ApiHandler> Handlers
     {
@@ -45,8 +48,8 @@ internal sealed class PartitionsPart(
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
             var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Scheduler);
             int slots = node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots);
-            FetchSessions = new FetchSessionCache(node.Scheduler, slots, node.Memory.FetchSessions);
-            var sessions = new FetchSessionLookup(FetchSessions);
+            fetchSessions = new FetchSessionCache(node.Scheduler, slots, node.Memory.FetchSessions);
+            var sessions = new FetchSessionLookup(fetchSessions);
             return
             [
                 new ProduceHandler(
@@ -87,7 +90,7 @@ internal sealed class PartitionsPart(
     {
         NodeOptions options = node.Options;
         int movesAtOnce = options.Values.Get(ReplicationKeys.NumReplicaAlterLogDirsThreads) ?? options.LogDirs.Count;
-        Assignments = new DirectoryAssignments(
+        assignments = new DirectoryAssignments(
             node.Controller,
             options.NodeId,
             () => node.BrokerEpoch,
@@ -97,13 +100,13 @@ internal sealed class PartitionsPart(
         );
         mover = new ReplicaMover(
             storage.Store,
-            Assignments,
+            assignments,
             () => ReplicationThrottle.RateOf(ThrottleKeys.ReplicaAlterLogDirs, node.Metadata.Image, options.NodeId),
             Math.Max(1, movesAtOnce),
             node.Scheduler,
             node.Logger
         );
-        IsrChanges = new IsrChangeSender(node.Controller, options.NodeId, () => node.BrokerEpoch, node.Scheduler, node.Logger)
+        isrChanges = new IsrChangeSender(node.Controller, options.NodeId, () => node.BrokerEpoch, node.Scheduler, node.Logger)
         {
             Events = node.Events,
         };
@@ -119,7 +122,7 @@ internal sealed class PartitionsPart(
         new(
             storage.Store,
             storage.Partitions,
-            Assignments,
+            assignments!,
             mover!,
             new TopicSettings(node.DynamicConfig)
             {
@@ -129,7 +132,7 @@ internal sealed class PartitionsPart(
             node.Options,
             node.IncarnationId,
             backup,
-            new ReplicationServices(new PublishedBrokers(node.Metadata), IsrChanges.Request, node.Scheduler.Time, LagMs)
+            new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges!.Request, node.Scheduler.Time, LagMs)
             {
                 Demotions = () => node.Metadata.Demotions,
                 DemotesStalls = DemotesStalls,
@@ -152,17 +155,17 @@ internal sealed class PartitionsPart(
 
     private bool DemotesStalls() => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.MayDemote;
 
-    public override void Sweep() => FetchSessions?.Sweep();
+    public override void Sweep() => fetchSessions?.Sweep();
 
     public override async Task StopAsync(bool clean)
     {
         if (isrExpiry is not null)
             await isrExpiry.StopAsync();
         // Not awaited: when a cluster stops, the last nodes have no controller that answers.
-        _ = IsrChanges?.StopAsync();
+        _ = isrChanges?.StopAsync();
         if (mover is not null)
             await mover.StopAsync();
-        if (Assignments is not null)
-            await Assignments.StopAsync();
+        if (assignments is not null)
+            await assignments.StopAsync();
     }
 }

@@ -12,15 +12,17 @@ internal sealed class RepairPart(
     TieringPart? tiering
 ) : NodePart
 {
+    private ReplicaRepair? repair;
+
     /// <summary>Gets the repairs of replicas. Set by the start.</summary>
-    public ReplicaRepair Repair { get; private set; } = null!;
+    public ReplicaRepair Repair => repair!;
 
     /// <summary>Gets the repairs of remote segments; null without a store.</summary>
     public TierRepair? TierRepair => tiering?.Repair;
 
     public override Task StartAsync(CancellationToken cancellation)
     {
-        Repair = new ReplicaRepair(
+        repair = new ReplicaRepair(
             storage.Store,
             storage.Partitions,
             new RepairServices(replication.NewRepairSources(), suspension.Check, node.Damage, node.Scheduler)
@@ -37,9 +39,9 @@ internal sealed class RepairPart(
 
     public override async Task StopAsync(bool clean)
     {
-        if (Repair is null)
+        if (repair is null)
             return;
-        storage.Events.LogDamaged -= Repair.Wake;
-        await Task.WhenAll(Repair.StopAsync(), TierRepair?.StopAsync() ?? Task.CompletedTask);
+        storage.Events.LogDamaged -= repair.Wake;
+        await Task.WhenAll(repair.StopAsync(), TierRepair?.StopAsync() ?? Task.CompletedTask);
     }
 }

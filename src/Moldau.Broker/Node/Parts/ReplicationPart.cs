@@ -11,6 +11,8 @@ namespace Moldau.Broker.Node.Parts;
 /// <summary>Copies the partitions that other brokers lead.</summary>
 internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : NodePart
 {
+    private ReplicaFetcherPool? fetchers;
+
     /// <summary>Gets the throttles for reassignments.</summary>
     public ReplicationThrottleUpdater Throttles { get; } = new(node.Options.NodeId, node.Options.Values, node.Scheduler.Time);
 
@@ -21,7 +23,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
         new(topic => new TopicSettings(node.DynamicConfig).AllowsUncleanElection(node.Metadata.Image, topic), node.Logger);
 
     /// <summary>Gets the fetchers. Set by the start.</summary>
-    public ReplicaFetcherPool Fetchers { get; private set; } = null!;
+    public ReplicaFetcherPool Fetchers => fetchers!;
 
     /// <summary>Creates a connection to another broker, for requests that no fetcher sends.</summary>
     public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options, node.PeerTransport);
@@ -31,7 +33,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
 
     private ReplicaFetcherOptions Options => new(node.Options) { Security = () => node.PeerSecurity.ToBrokers };
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => [Throttles, Fetchers];
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [Throttles, fetchers!];
 
     public override Task StartAsync(CancellationToken cancellation)
     {
@@ -48,24 +50,24 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
             LeaderLost = node.Session.ReportLostPeer,
             Memory = node.Memory.Replication,
         };
-        Fetchers = new ReplicaFetcherPool(
+        fetchers = new ReplicaFetcherPool(
             storage.Partitions,
             options.NodeId,
             node.IncarnationId,
             () => node.DynamicConfig.Current.Values.Get(ReplicationKeys.NumReplicaFetchers),
             (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options, node.PeerTransport.OnLoops), services)
         );
-        storage.Events.PartitionFlushed += Fetchers.LogFlushed;
-        storage.DirectoryBlocked += Fetchers.DirectoryBlocked;
+        storage.Events.PartitionFlushed += fetchers.LogFlushed;
+        storage.DirectoryBlocked += fetchers.DirectoryBlocked;
         return Task.CompletedTask;
     }
 
     public override async Task StopAsync(bool clean)
     {
-        if (Fetchers is not null)
-            await Fetchers.StopAsync();
+        if (fetchers is not null)
+            await fetchers.StopAsync();
     }
 
     private LeaderConnection ConnectionTo(BrokerId leader, int number, ReplicaFetcherOptions options, ITransport transport) =>
-        new(leader, number, options, () => Fetchers.Image, () => node.BrokerEpoch, transport, node.Scheduler);
+        new(leader, number, options, () => fetchers!.Image, () => node.BrokerEpoch, transport, node.Scheduler);
 }
