@@ -213,7 +213,6 @@ public sealed class SchemaImport
     private string? Copy(SchemaEntry entry)
     {
         (SubjectName subject, int version) = (entry.Subject, entry.Version);
-        var key = new RegistryKey(RegistryKeyType.Schema, subject.FullName, version);
         SchemaContent? known = here.Schemas.Find(subject.Context, entry.Id) is [var holder, ..] ? holder.Content : null;
         SchemaEntry? present = here.Find(subject, version);
         if (known is not null && !AreSame(known, entry.Content))
@@ -229,10 +228,10 @@ public sealed class SchemaImport
         if (present is not null)
             return present.IsDeleted
                 ? $"version {version} is deleted here, and not at the source; delete it permanently to have it copied again"
-                : Write(RegistryOperation.Delete, key, SchemaFormat.Write(present with { IsDeleted = true }));
+                : Write(RegistryOperation.Delete, entry.Key, SchemaFormat.Write(present with { IsDeleted = true }));
         if (!subject.IsValid(isSetting: false))
             return "a subject cannot have this name";
-        if (Write(RegistryOperation.Write, key, SchemaFormat.Write(entry with { Content = known ?? entry.Content })) is { } problem)
+        if (Write(RegistryOperation.Write, entry.Key, SchemaFormat.Write(entry with { Content = known ?? entry.Content })) is { } problem)
             return problem;
         if (!subject.IsDefaultContext && !here.Contexts.Contains(subject.Context))
             Write(new RegistryKey(RegistryKeyType.Context, subject.Context), SettingFormat.WriteContext(subject.Context));

@@ -68,7 +68,7 @@ internal sealed class ConfigChange(RequestScope scope)
     private static bool IsTop(SubjectName subject) => subject.FullName.Length == 0 || subject.Context == SubjectName.GlobalContext;
 
     private static JsonElement ReadLevel(JsonElement value) =>
-        LevelNames.TryParse(value.ToString(), out var level)
+        LevelNames.Find(value.ToString()) is { } level
             ? JsonElement.Parse($"\"{LevelNames.NameOf(level)}\"")
             : throw RegistryException.InvalidCompatibility();
 

@@ -18,18 +18,17 @@ internal sealed class Deletion(RequestScope scope)
         if (entry.IsDeleted && !isPermanent)
             throw RegistryException.VersionSoftDeleted(subject, version);
         scope.CheckWritable(subject);
-        RegistryKey key = new(RegistryKeyType.Schema, subject.FullName, entry.Version);
         if (scope.State.Schemas.FindUsers(subject, entry.Version, isPermanent).Any())
-            throw RegistryException.Referenced(key);
+            throw RegistryException.Referenced(entry.Key);
         if (!isPermanent)
         {
-            scope.Write(key, SchemaFormat.Write(entry with { IsDeleted = true }));
+            scope.Write(entry.Key, SchemaFormat.Write(entry with { IsDeleted = true }));
             return entry.Version;
         }
 
         if (!entry.IsDeleted)
             throw RegistryException.VersionNotSoftDeleted(subject, entry.Version);
-        scope.Delete(key);
+        scope.Delete(entry.Key);
         if (versions.Count == 1)
             DeleteSettings(subject);
         return entry.Version;
@@ -50,7 +49,7 @@ internal sealed class Deletion(RequestScope scope)
         {
             // Versions of the subject may use each other.
             if (scope.State.Schemas.FindUsers(subject, entry.Version, isPermanent).Any(user => user.Subject != subject))
-                throw RegistryException.Referenced(new RegistryKey(RegistryKeyType.Schema, subject.FullName, entry.Version));
+                throw RegistryException.Referenced(entry.Key);
             if (isPermanent && !entry.IsDeleted)
                 throw RegistryException.SubjectNotSoftDeleted(subject);
         }
@@ -58,7 +57,7 @@ internal sealed class Deletion(RequestScope scope)
         if (isPermanent)
         {
             foreach (SchemaEntry entry in versions.Reverse())
-                scope.Delete(new RegistryKey(RegistryKeyType.Schema, subject.FullName, entry.Version));
+                scope.Delete(entry.Key);
             DeleteSettings(subject);
         }
         else

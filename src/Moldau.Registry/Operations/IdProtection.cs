@@ -26,13 +26,12 @@ internal static class IdProtection
     {
         foreach (SchemaEntry ignored in after.Conflicts)
         {
-            RegistryKey key = new(RegistryKeyType.Schema, ignored.Subject.FullName, ignored.Version);
             string context = ignored.Subject.Context;
             if (after.Find(ignored.Subject, ignored.Version) is { } valid)
-                yield return new RegistryRecord(KeyFormat.Write(key), SchemaFormat.Write(valid));
+                yield return new RegistryRecord(KeyFormat.Write(ignored.Key), SchemaFormat.Write(valid));
             else if (!ReferenceEquals(before.Schemas.Find(context, ignored.Id), after.Schemas.Find(context, ignored.Id)))
             {
-                foreach (RegistryRecord tombstone in after.Delete(key))
+                foreach (RegistryRecord tombstone in after.Delete(ignored.Key))
                     yield return tombstone;
             }
         }

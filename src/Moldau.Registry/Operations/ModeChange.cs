@@ -78,10 +78,9 @@ internal sealed class ModeChange(RequestScope scope)
         scope.Check(RegistryOperation.Delete, deleted.Select(static entry => entry.Subject));
         foreach (SchemaEntry entry in deleted)
         {
-            RegistryKey key = new(RegistryKeyType.Schema, entry.Subject.FullName, entry.Version);
             if (scope.State.Schemas.FindUsers(entry.Subject, entry.Version, includeDeleted: true).Any())
-                throw RegistryException.Referenced(key);
-            scope.Delete(key);
+                throw RegistryException.Referenced(entry.Key);
+            scope.Delete(entry.Key);
         }
 
         scope.Write(new RegistryKey(RegistryKeyType.ClearSubject, subject.FullName), SettingFormat.WriteSubject(subject));

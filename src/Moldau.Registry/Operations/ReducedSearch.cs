@@ -14,27 +14,21 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
 
     /// <summary>Returns the version; null if there is none.</summary>
     /// <exception cref="RegistryException">The schema is invalid.</exception>
+    /// <exception cref="SchemaException">It has no reduced form or no descriptor.</exception>
     public SchemaEntry? Find(SubjectName subject, SchemaContent content, bool includeDeleted)
     {
         if (content.Type != SchemaType.Protobuf || string.IsNullOrWhiteSpace(content.Text))
             return null;
         content = new SchemaSearch(scope).Complete(subject, content);
-        SizedSchema schema = Parse(subject, content);
-        try
-        {
-            return scope
-                .State.VersionsOf(subject)
-                .LastOrDefault(entry =>
-                    (includeDeleted || !entry.IsDeleted)
-                    && (content.Metadata is null || content.Metadata == entry.Content.Metadata)
-                    && (content.RuleSet is null || content.RuleSet == entry.Content.RuleSet)
-                    && IsStoredAs(schema, content, entry)
-                );
-        }
-        catch (SchemaException error)
-        {
-            throw RegistryException.InvalidSchema($"Invalid schema, details: {error.Message}");
-        }
+        SizedSchema schema = scope.Parser.Parse(subject, content, isNormal);
+        return scope
+            .State.VersionsOf(subject)
+            .LastOrDefault(entry =>
+                (includeDeleted || !entry.IsDeleted)
+                && (content.Metadata is null || content.Metadata == entry.Content.Metadata)
+                && (content.RuleSet is null || content.RuleSet == entry.Content.RuleSet)
+                && IsStoredAs(schema, content, entry)
+            );
     }
 
     private bool IsStoredAs(SizedSchema schema, SchemaContent content, SchemaEntry entry) =>
@@ -62,16 +56,11 @@ internal sealed class ReducedSearch(RequestScope scope, bool isNormal)
             return false;
         if (!compared.TryAdd((whole, reduced), false))
             return compared[(whole, reduced)];
-        SizedSchema parsed = Parse(subject, whole.Content);
+        SizedSchema parsed = scope.Parser.Parse(subject, whole.Content, isNormal);
         // For each pair, although the schema is parsed only once.
         scope.Budget.Spend(parsed.Size);
         string descriptor = Convert.ToBase64String(((ParsedProtoSchema)parsed.Schema).ToDescriptor());
-        return compared[(whole, reduced)] = IsStoredAs(Parse(subject, whole.Content with { Text = descriptor }), whole.Content, reduced);
-    }
-
-    private SizedSchema Parse(SubjectName subject, SchemaContent content)
-    {
-        SizedSchema parsed = scope.Parser.Parse(subject, content);
-        return isNormal ? scope.Parser.Normalize(parsed) : parsed;
+        SizedSchema described = scope.Parser.Parse(subject, whole.Content with { Text = descriptor }, isNormal);
+        return compared[(whole, reduced)] = IsStoredAs(described, whole.Content, reduced);
     }
 }

@@ -182,9 +182,9 @@ internal sealed class Registration(RequestScope scope)
                 && deleted.Version < entry.Version
                 && !scope.State.Schemas.FindUsers(deleted.Subject, deleted.Version, includeDeleted: true).Any()
             )
-                scope.Delete(new RegistryKey(RegistryKeyType.Schema, deleted.Subject.FullName, deleted.Version));
+                scope.Delete(deleted.Key);
         }
 
-        scope.Write(new RegistryKey(RegistryKeyType.Schema, entry.Subject.FullName, entry.Version), SchemaFormat.Write(entry));
+        scope.Write(entry.Key, SchemaFormat.Write(entry));
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Moldau.Registry.Storage;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
@@ -42,10 +41,6 @@ internal static class ReservedFields
             ParsedProtoSchema proto => proto
                 .File.Messages.SelectMany(static message => message.AllFields)
                 .Select(static field => field.Name),
-            _ => JsonText.Parse(schema.Text) is { ValueKind: JsonValueKind.Object } root
-            && root.TryGetProperty("properties", out JsonElement properties)
-            && properties.ValueKind == JsonValueKind.Object
-                ? properties.EnumerateObject().Select(static property => property.Name)
-                : [],
+            _ => JsonText.Parse(schema.Text).Member("properties").Properties().Select(static property => property.Name),
         };
 }

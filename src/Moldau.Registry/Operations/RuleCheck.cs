@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Moldau.Registry.State;
-using Moldau.Registry.Storage;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Operations;
 
@@ -29,23 +29,21 @@ internal static class RuleCheck
 
     private static void CheckList(JsonElement root, string property, string title, string[] modes, HashSet<string?> names, bool isValidated)
     {
-        if (!root.TryGetProperty(property, out JsonElement list) || list.ValueKind != JsonValueKind.Array)
-            return;
-        foreach (JsonElement rule in list.EnumerateArray())
+        foreach (JsonElement rule in root.Member(property).Items())
         {
-            if (rule.ValueKind != JsonValueKind.Object || JsonFields.TextOf(rule, "kind") is not (null or "TRANSFORM" or "CONDITION"))
+            if (rule.ValueKind != JsonValueKind.Object || rule.FindText("kind") is not (null or "TRANSFORM" or "CONDITION"))
                 throw RegistryException.BadRequest($"'{property}' has something that is no rule: {rule.GetRawText()}");
-            string mode = JsonFields.TextOf(rule, "mode") ?? "WRITEREAD";
+            string mode = rule.FindText("mode") ?? "WRITEREAD";
             // Confluent's registry cannot read a record with an unknown kind or mode.
             if (!isValidated && (DataModes.Contains(mode) || VersionModes.Contains(mode)))
                 continue;
-            string? name = JsonFields.TextOf(rule, "name");
+            string? name = rule.FindText("name");
             if (!names.Add(name))
                 throw RegistryException.InvalidRules($"Found rule with duplicate name '{name}'");
             CheckName(name);
-            if (JsonFields.TextOf(rule, "type") is null)
+            if (rule.FindText("type") is null)
                 throw RegistryException.InvalidRules("Missing rule type");
-            bool hasActions = $"{JsonFields.TextOf(rule, "onSuccess")}{JsonFields.TextOf(rule, "onFailure")}".Contains(',');
+            bool hasActions = $"{rule.FindText("onSuccess")}{rule.FindText("onFailure")}".Contains(',');
             if (hasActions && mode is not ("WRITEREAD" or "UPDOWN"))
                 throw RegistryException.InvalidRules("Multiple actions only valid with WRITEREAD and UPDOWN");
             if (!modes.Contains(mode))

@@ -16,9 +16,7 @@ internal sealed class SchemaSearch(RequestScope scope)
     {
         if (string.IsNullOrWhiteSpace(content.Text))
             return null;
-        SizedSchema schema = scope.Parser.Parse(subject, content);
-        if (isNormal)
-            schema = scope.Parser.Normalize(schema);
+        SizedSchema schema = scope.Parser.Parse(subject, content, isNormal);
         content = Complete(subject, content) with { Text = schema.Schema.Text };
         SchemaEntry[] versions = [.. scope.State.VersionsOf(subject).Where(entry => includeDeleted || !entry.IsDeleted).Reverse()];
         SchemaEntry? found = Array.Find(versions, entry => entry.Content.Equals(content))

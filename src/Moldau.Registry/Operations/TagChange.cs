@@ -4,14 +4,13 @@ using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 using Moldau.Schemas;
 using Moldau.Schemas.Tags;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Operations;
 
 /// <summary>Registers a version of a subject once more with other tags, metadata and rules.</summary>
 internal sealed class TagChange(RequestScope scope)
 {
-    private static readonly string[] RuleLists = ["migrationRules", "domainRules", "encodingRules"];
-
     /// <summary>Returns the new version.</summary>
     /// <param name="entry">The version that has the schema.</param>
     /// <param name="added">The tags to add.</param>
@@ -20,7 +19,7 @@ internal sealed class TagChange(RequestScope scope)
     /// <exception cref="RegistryException">The schema does not have a place that tags are for, or the result cannot be registered.</exception>
     public SchemaEntry Register(SchemaEntry entry, IReadOnlyList<SchemaTags> added, IReadOnlyList<SchemaTags> removed, JsonElement request)
     {
-        int version = JsonFields.NumberOf(request, "newVersion") ?? 0;
+        int version = request.FindInt("newVersion") ?? 0;
         string? metadata = RequestFields.MetadataOf(request, "metadata") ?? entry.Content.Metadata;
         SchemaContent content = Change(entry.Subject, entry.Content, added, removed) with
         {
@@ -93,10 +92,7 @@ internal sealed class TagChange(RequestScope scope)
     private string? RulesOf(SubjectName subject, string? rules, JsonElement request)
     {
         string? merged = RequestFields.RuleSetOf(request, "rulesToMerge");
-        HashSet<string?> removed =
-            request.TryGetProperty("rulesToRemove", out JsonElement names) && names.ValueKind == JsonValueKind.Array
-                ? [.. names.EnumerateArray().Select(static name => name.ToString())]
-                : [];
+        HashSet<string?> removed = [.. request.Member("rulesToRemove").Items().Select(static name => name.ToString())];
         if (merged is null && removed.Count == 0)
             return rules;
         if (rules is not null)
@@ -109,7 +105,7 @@ internal sealed class TagChange(RequestScope scope)
     private static string Without(string rules, HashSet<string?> names)
     {
         JsonObject left = JsonNode.Parse(rules)!.AsObject();
-        foreach (string list in RuleLists)
+        foreach (string list in ContractText.RuleLists)
         {
             if (left[list] is JsonArray all)
                 left[list] = new JsonArray([
@@ -117,6 +113,6 @@ internal sealed class TagChange(RequestScope scope)
                 ]);
         }
 
-        return SchemaFormat.Sort(JsonElement.Parse(left.ToJsonString()));
+        return ContractText.Sort(left);
     }
 }

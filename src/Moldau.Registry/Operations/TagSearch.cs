@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Moldau.Registry.State;
-using Moldau.Registry.Storage;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 using Moldau.Schemas.Tags;
@@ -48,22 +47,22 @@ internal sealed class TagSearch(WorkBudget budget)
 
     private void VisitAvro(JsonElement type, string space)
     {
-        foreach (JsonElement part in ItemsOf(type))
+        foreach (JsonElement part in type.Items())
             VisitAvro(part, space);
         if (type.ValueKind != JsonValueKind.Object)
             return;
-        string? kind = JsonFields.TextOf(type, "type");
+        string? kind = type.FindText("type");
         if (kind is "array" or "map")
-            VisitAvro(Member(type, kind == "array" ? "items" : "values"), space);
+            VisitAvro(type.Member(kind == "array" ? "items" : "values"), space);
         if (kind != "record")
             return;
-        space = JsonFields.TextOf(type, "namespace") ?? space;
-        string path = Join(space, $"{Member(type, "name")}");
+        space = type.FindText("namespace") ?? space;
+        string path = Join(space, $"{type.Member("name")}");
         Note(path, isField: false, TagsOf(type));
-        foreach (JsonElement field in ItemsOf(Member(type, "fields")))
+        foreach (JsonElement field in type.Member("fields").Items())
         {
-            Note(Join(path, $"{Member(field, "name")}"), isField: true, TagsOf(field));
-            VisitAvro(Member(field, "type"), space);
+            Note(Join(path, $"{field.Member("name")}"), isField: true, TagsOf(field));
+            VisitAvro(field.Member("type"), space);
         }
     }
 
@@ -75,22 +74,20 @@ internal sealed class TagSearch(WorkBudget budget)
         Note(isField ? prefix : path, isField, TagsOf(schema));
         foreach (string keyword in (string[])["properties", "definitions", "$defs"])
         {
-            if (Member(schema, keyword) is not { ValueKind: JsonValueKind.Object } members)
-                continue;
             bool areFields = keyword == "properties";
-            foreach (JsonProperty member in members.EnumerateObject())
+            foreach (JsonProperty member in schema.Member(keyword).Properties())
                 VisitJson(member.Value, Join(path, areFields ? member.Name : $"{keyword}.{member.Name}"), areFields);
         }
 
         foreach (string keyword in (string[])["allOf", "anyOf", "oneOf"])
         {
-            foreach ((int index, JsonElement part) in ItemsOf(Member(schema, keyword)).Index())
+            foreach ((int index, JsonElement part) in schema.Member(keyword).Items().Index())
                 VisitJson(part, Join(prefix, $"{keyword.ToLowerInvariant()}.{index}"), isField: false);
         }
 
         foreach (string keyword in (string[])["items", "not", "if", "then", "else"])
         {
-            if (Member(schema, keyword) is { ValueKind: JsonValueKind.Object } part)
+            if (schema.Find(keyword, JsonValueKind.Object) is { } part)
                 VisitJson(part, Join(prefix, StepOf(keyword)), isField: false);
         }
     }
@@ -115,27 +112,13 @@ internal sealed class TagSearch(WorkBudget budget)
             found.Add(new SchemaTags(path, isField, tags));
     }
 
-    private static string[] TagsOf(JsonElement place) => [.. ItemsOf(Member(place, "confluent:tags")).Select(static tag => $"{tag}")];
+    private static string[] TagsOf(JsonElement place) => [.. place.Member("confluent:tags").Items().Select(static tag => $"{tag}")];
 
-    // (option).tags = "A" means the same as (option) = { tags: ["A"] }.
     private static string[] TagsOf(List<ProtoOption> options, string name) =>
         [
-            .. ProtoValue
-                .Concat(
-                    options
-                        .Where(option => option.IsExtension && option.Name == name)
-                        .SelectMany(static option => EntriesOf(option.Value))
-                        .Where(static entry => entry.Key == "tags")
-                        .Select(static entry => entry.Value)
-                )
-                .Items.Select(static tag => tag.Text),
+            .. options
+                .Where(option => option.IsExtension && option.Name == name)
+                .SelectMany(static option => option.ValuesOf("tags"))
+                .Select(static tag => tag.Text),
         ];
-
-    private static List<KeyValuePair<string, ProtoValue>> EntriesOf(ProtoValue value) =>
-        value.Part is { } part ? [new(part.Name, part.Value)] : value.Entries;
-
-    private static JsonElement Member(JsonElement value, string name) =>
-        value.TryGetProperty(name, out JsonElement found) ? found : default;
-
-    private static JsonElement[] ItemsOf(JsonElement value) => value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [];
 }

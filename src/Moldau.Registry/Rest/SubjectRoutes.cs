@@ -3,6 +3,7 @@ using Moldau.Registry.Operations;
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 using Moldau.Schemas.Tags;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Rest;
 
@@ -59,9 +60,9 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         return new RegistrationRequest(
             new TagChange(scope).Change(subject, content, added, removed),
             // The version is noted in the metadata, because the tags begin with it.
-            JsonFields.NumberOf(body, "version") ?? (added.Count + removed.Count > 0 ? -1 : 0),
-            JsonFields.NumberOf(body, "id") ?? -1,
-            JsonFields.IsTrue(body, "propagateSchemaTags")
+            body.FindInt("version") ?? (added.Count + removed.Count > 0 ? -1 : 0),
+            body.FindInt("id") ?? -1,
+            body.Flag("propagateSchemaTags")
         );
     }
 
@@ -124,11 +125,7 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         }
 
         entry ??= new ReducedSearch(scope, isNormal).Find(subject, wanted.Content, target.Flag("deleted"));
-        if (entry is null)
-            throw scope.State.HasSubject(subject, target.Flag("deleted"))
-                ? RegistryException.SchemaNotFound()
-                : RegistryException.SubjectNotFound(subject);
-        return WriteVersion(entry);
+        return WriteVersion(entry ?? throw NoMatchIn(subject));
     }
 
     private string FindByMetadata(SubjectName subject)
@@ -137,20 +134,20 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
         SchemaEntry? found = scope
             .State.VersionsOf(subject)
             .FindLast(entry => (!entry.IsDeleted || target.Flag("deleted")) && HasProperties(entry, wanted));
-        if (found is null)
-            throw scope.State.HasSubject(subject, target.Flag("deleted"))
-                ? RegistryException.SchemaNotFound()
-                : RegistryException.SubjectNotFound(subject);
-        return WriteVersion(found);
+        return WriteVersion(found ?? throw NoMatchIn(subject));
     }
+
+    private RegistryException NoMatchIn(SubjectName subject) =>
+        scope.State.HasSubject(subject, target.Flag("deleted"))
+            ? RegistryException.SchemaNotFound()
+            : RegistryException.SubjectNotFound(subject);
 
     private bool HasProperties(SchemaEntry entry, (string Key, string Value)[] wanted)
     {
         if (entry.Content.Metadata is not { } metadata)
             return false;
         scope.Budget.Spend(metadata.Length + wanted.Length);
-        return JsonElement.Parse(metadata).TryGetProperty("properties", out JsonElement properties)
-            && properties.ValueKind == JsonValueKind.Object
+        return JsonElement.Parse(metadata).Find("properties", JsonValueKind.Object) is { } properties
             && properties
                 .EnumerateObject()
                 .Select(static property => (property.Name, property.Value.ToString()))

@@ -3,6 +3,7 @@ using Moldau.Registry.Operations;
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 using Moldau.Schemas.Tags;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Rest;
 
@@ -44,15 +45,12 @@ internal static class TagFields
     // {"schemaEntity":{"entityPath":"Order.number","entityType":"sr_field"},"tags":["PII"]}
     private static SchemaTags ReadItem(JsonElement item, string property)
     {
+        JsonElement place = item.Member("schemaEntity");
         if (
-            item.ValueKind != JsonValueKind.Object
-            || !item.TryGetProperty("schemaEntity", out JsonElement place)
-            || place.ValueKind != JsonValueKind.Object
-            || JsonFields.TextOf(place, "entityPath") is not { Length: > 0 } path
-            || JsonFields.TextOf(place, "entityType") is not { } type
+            place.FindText("entityPath") is not { Length: > 0 } path
+            || place.FindText("entityType") is not { } type
             || type is not ("sr_record" or "sr_field")
-            || !item.TryGetProperty("tags", out JsonElement tags)
-            || tags.ValueKind != JsonValueKind.Array
+            || item.Find("tags", JsonValueKind.Array) is not { } tags
         )
             throw Malformed(property);
         return new SchemaTags(path, type == "sr_field", [.. tags.EnumerateArray().Select(static tag => tag.ToString())]);

@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Moldau.Registry.Storage;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.State;
 
@@ -49,25 +51,15 @@ internal static class ContentHash
     {
         hash.AppendData([1]);
         foreach (string part in (string[])["tags", "properties", "sensitive"])
-        {
-            if (metadata.TryGetProperty(part, out JsonElement value))
-                AddAll(hash, value);
-        }
+            AddAll(hash, metadata.Member(part));
     }
 
     private static void AddRuleSet(IncrementalHash hash, JsonElement rules)
     {
         hash.AppendData([1]);
-        foreach (string part in (string[])["migrationRules", "domainRules", "encodingRules"])
-        {
-            if (!rules.TryGetProperty(part, out JsonElement list) || list.ValueKind != JsonValueKind.Array)
-                continue;
-            foreach (JsonElement rule in list.EnumerateArray())
-                AddRule(hash, rule);
-        }
-
-        if (rules.TryGetProperty("enableAt", out JsonElement phase))
-            AddAll(hash, phase);
+        foreach (JsonElement rule in ContractText.RuleLists.SelectMany(list => rules.Member(list).Items()))
+            AddRule(hash, rule);
+        AddAll(hash, rules.Member("enableAt"));
     }
 
     private static void AddRule(IncrementalHash hash, JsonElement rule)
@@ -82,7 +74,7 @@ internal static class ContentHash
                 Add(hash, part == "kind" ? "TRANSFORM" : "WRITEREAD");
         }
 
-        if (rule.TryGetProperty("disabled", out JsonElement disabled) && disabled.ValueKind == JsonValueKind.True)
+        if (rule.Flag("disabled"))
             hash.AppendData([1]);
     }
 
@@ -91,18 +83,12 @@ internal static class ContentHash
     {
         if (value.ValueKind == JsonValueKind.String)
             Add(hash, value.GetString()!);
-        else if (value.ValueKind == JsonValueKind.Array)
+        foreach (string text in value.Items().Select(static item => item.ToString()).Order(StringComparer.Ordinal))
+            Add(hash, text);
+        foreach (JsonProperty property in value.Properties().OrderBy(static property => property.Name, StringComparer.Ordinal))
         {
-            foreach (string text in value.EnumerateArray().Select(static item => item.ToString()).Order(StringComparer.Ordinal))
-                Add(hash, text);
-        }
-        else if (value.ValueKind == JsonValueKind.Object)
-        {
-            foreach (JsonProperty property in value.EnumerateObject().OrderBy(static property => property.Name, StringComparer.Ordinal))
-            {
-                Add(hash, property.Name);
-                AddAll(hash, property.Value);
-            }
+            Add(hash, property.Name);
+            AddAll(hash, property.Value);
         }
     }
 

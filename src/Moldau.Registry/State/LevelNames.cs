@@ -17,17 +17,15 @@ internal static class LevelNames
             _ => "FULL_TRANSITIVE",
         };
 
-    public static bool TryParse(string? name, out CompatibilityLevel level)
+    /// <summary>Returns the level with a name in any case; null if there is none.</summary>
+    public static CompatibilityLevel? Find(string? name)
     {
-        foreach (CompatibilityLevel known in Enum.GetValues<CompatibilityLevel>())
+        foreach (CompatibilityLevel level in Enum.GetValues<CompatibilityLevel>())
         {
-            if (!string.Equals(NameOf(known), name, StringComparison.OrdinalIgnoreCase))
-                continue;
-            level = known;
-            return true;
+            if (string.Equals(NameOf(level), name, StringComparison.OrdinalIgnoreCase))
+                return level;
         }
 
-        level = default;
-        return false;
+        return null;
     }
 }

@@ -62,13 +62,12 @@ internal sealed class RegistryState
         try
         {
             // Other records concern features that this registry does not have.
-            if (!KeyFormat.TryRead(record.Key, out RegistryKey? read))
+            if (KeyFormat.Read(record.Key) is not { } key)
                 return null;
-            RegistryKey key = read.Value;
             // Karapace deletes with an empty value instead of a tombstone.
             byte[]? value = record.Value is { Length: > 0 } ? record.Value : null;
             forms.Replay(WithFullName(key), record.Key, value is null);
-            return value is null ? Remove(key) : Apply(key, value, record.Offset);
+            return Apply(key, value, record.Offset);
         }
         // The latter for text that is no valid Unicode.
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -110,39 +109,13 @@ internal sealed class RegistryState
             }
             : key;
 
-    private string? Apply(RegistryKey key, byte[] value, long? offset)
+    // The value is null for a tombstone.
+    private string? Apply(RegistryKey key, byte[]? value, long? offset)
     {
         switch (key.Type)
         {
-            case RegistryKeyType.Schema:
+            case RegistryKeyType.Schema when value is not null:
                 return Register(SchemaFormat.Read(key, value) with { Offset = offset });
-            case RegistryKeyType.Config:
-                Settings.SetConfig(key.Subject, SettingFormat.ReadConfig(value));
-                break;
-            case RegistryKeyType.Mode:
-                Settings.SetMode(key.Subject, SettingFormat.ReadMode(value));
-                break;
-            case RegistryKeyType.Context:
-                contexts = contexts.Add(key.Subject);
-                break;
-            case RegistryKeyType.DeleteSubject:
-                DeleteVersions(SubjectName.Parse(key.Subject), SettingFormat.ReadVersion(value));
-                break;
-            case RegistryKeyType.ClearSubject:
-                Clear(SubjectName.Parse(key.Subject));
-                break;
-            case RegistryKeyType.LastId:
-                Schemas.RecordLastId(key.Subject, SettingFormat.ReadLastId(value));
-                break;
-        }
-
-        return null;
-    }
-
-    private string? Remove(RegistryKey key)
-    {
-        switch (key.Type)
-        {
             case RegistryKeyType.Schema:
                 SubjectName subject = SubjectName.Parse(key.Subject);
                 conflicts = conflicts.Remove((subject, key.Version));
@@ -150,16 +123,22 @@ internal sealed class RegistryState
                 Remove(subject, key.Version);
                 break;
             case RegistryKeyType.Config:
-                Settings.SetConfig(key.Subject, null);
+                Settings.SetConfig(key.Subject, value is null ? null : SettingFormat.ReadConfig(value));
                 break;
             case RegistryKeyType.Mode:
-                Settings.SetMode(key.Subject, null);
+                Settings.SetMode(key.Subject, value is null ? null : SettingFormat.ReadMode(value));
                 break;
             case RegistryKeyType.Context:
-                contexts = contexts.Remove(key.Subject);
+                contexts = value is null ? contexts.Remove(key.Subject) : contexts.Add(key.Subject);
+                break;
+            case RegistryKeyType.DeleteSubject when value is not null:
+                DeleteVersions(SubjectName.Parse(key.Subject), SettingFormat.ReadVersion(value));
+                break;
+            case RegistryKeyType.ClearSubject when value is not null:
+                Clear(SubjectName.Parse(key.Subject));
                 break;
             case RegistryKeyType.LastId:
-                Schemas.RecordLastId(key.Subject, 0);
+                Schemas.RecordLastId(key.Subject, value is null ? 0 : SettingFormat.ReadLastId(value));
                 break;
         }
 

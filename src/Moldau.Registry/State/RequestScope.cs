@@ -72,8 +72,7 @@ internal sealed class RequestScope(
     public SettingTable ConfigOf(SubjectName subject) => state.Settings.ResolveConfig(subject) ?? SettingTable.Empty;
 
     /// <summary>Returns the compatibility level in effect.</summary>
-    public CompatibilityLevel LevelOf(SettingTable config) =>
-        LevelNames.TryParse(config.TextOf(SettingTable.Level), out CompatibilityLevel level) ? level : options.Compatibility;
+    public CompatibilityLevel LevelOf(SettingTable config) => LevelNames.Find(config.TextOf(SettingTable.Level)) ?? options.Compatibility;
 
     /// <summary>Returns the mode in effect.</summary>
     public string ModeOf(SubjectName subject) => state.Settings.ResolveMode(subject) ?? ModeNames.ReadWrite;

@@ -8,6 +8,8 @@ internal sealed record SchemaEntry(SubjectName Subject, int Version, int Id, Sch
 {
     /// <summary>Gets the offset of its record, which tells it from an equal version that was deleted permanently.</summary>
     public long? Offset { get; init; }
+
+    public RegistryKey Key => new(RegistryKeyType.Schema, Subject.FullName, Version);
 }
 
 /// <summary>Represents another schema that a schema uses.</summary>

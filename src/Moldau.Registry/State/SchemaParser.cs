@@ -25,7 +25,12 @@ internal sealed class SchemaParser(RequestScope scope, ParsedSchemaCache cache)
     }
 
     /// <summary>Returns a schema of a request, without the checks for new ones.</summary>
-    public SizedSchema Parse(SubjectName subject, SchemaContent content) => Parse(subject, content, isNew: false, isStrict: false);
+    /// <param name="isNormal">Whether to return its normal form.</param>
+    public SizedSchema Parse(SubjectName subject, SchemaContent content, bool isNormal = false)
+    {
+        SizedSchema parsed = Parse(subject, content, isNew: false, isStrict: false);
+        return isNormal ? Normalize(parsed) : parsed;
+    }
 
     /// <summary>Returns a schema that is to be registered.</summary>
     public SizedSchema ParseNew(SubjectName subject, SchemaContent content, SettingTable config)

@@ -36,9 +36,7 @@ internal sealed class SettingStore
         SettingTable? own = FindConfig(subject);
         if (own is null)
             return Outwards(subject).Select(FindConfig).FirstOrDefault(static config => config is not null);
-        return FindConfig(SubjectName.Parse("")) is { } common && !subject.FullName.Equals("", StringComparison.Ordinal)
-            ? own.Complete(common)
-            : own;
+        return FindConfig(SubjectName.Parse("")) is { } common ? own.Complete(common) : own;
     }
 
     /// <summary>Returns the mode in effect; null if none is configured.</summary>

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Registry.Storage;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.State;
 
@@ -45,7 +45,7 @@ internal sealed record SettingTable(IReadOnlyDictionary<string, JsonElement> Val
 
     /// <summary>Returns an object as JSON; null if there is none.</summary>
     public string? ObjectOf(string name) =>
-        Values.TryGetValue(name, out JsonElement value) && value.ValueKind == JsonValueKind.Object ? SchemaFormat.Sort(value) : null;
+        Values.TryGetValue(name, out JsonElement value) && value.ValueKind == JsonValueKind.Object ? JsonText.KeyOf(value) : null;
 
     public bool IsTrue(string name) => Values.TryGetValue(name, out JsonElement value) && value.ValueKind == JsonValueKind.True;
 

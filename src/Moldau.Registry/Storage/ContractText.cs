@@ -1,22 +1,22 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Storage;
 
 /// <summary>Changes metadata and sets of rules, which are kept as JSON.</summary>
 internal static class ContractText
 {
+    /// <summary>The properties of a set of rules that are lists of rules, in the order in which they are hashed.</summary>
+    public static readonly string[] RuleLists = ["migrationRules", "domainRules", "encodingRules"];
+
     // A property that tells in which version the metadata came.
     private const string Version = "confluent:version";
 
     /// <summary>Returns a property of metadata; null if it has none.</summary>
     public static string? PropertyOf(string? metadata, string name) =>
-        metadata is not null
-        && JsonElement.Parse(metadata).TryGetProperty("properties", out JsonElement properties)
-        && properties.ValueKind == JsonValueKind.Object
-            ? JsonFields.TextOf(properties, name)
-            : null;
+        metadata is null ? null : JsonElement.Parse(metadata).Member("properties").FindText(name);
 
     /// <summary>Returns the metadata of a new version. It has the version only if a client asks for that, or has done so before.</summary>
     public static string? SetVersion(string? metadata, int version, bool isAsked) =>
@@ -30,9 +30,8 @@ internal static class ContractText
         && JsonElement
             .Parse(rules)
             .EnumerateObject()
-            .Where(static list => list.Value.ValueKind == JsonValueKind.Array)
-            .SelectMany(static list => list.Value.EnumerateArray())
-            .Any(rule => rule.ValueKind == JsonValueKind.Object && JsonFields.TextOf(rule, "type") == type);
+            .SelectMany(static list => list.Value.Items())
+            .Any(rule => rule.FindText("type") == type);
 
     /// <summary>Separates the version from metadata.</summary>
     public static VersionedMetadata Split(string? metadata) => new(metadata, PropertyOf(metadata, Version), WithoutVersion(metadata));
@@ -49,8 +48,11 @@ internal static class ContractText
                 merged[name] = MergePart(merged[name], part);
         }
 
-        return SchemaFormat.Sort(JsonElement.Parse(merged.ToJsonString()));
+        return Sort(merged);
     }
+
+    /// <summary>Returns metadata or rules with sorted properties, so that the same content is the same text.</summary>
+    public static string Sort(JsonObject value) => JsonText.KeyOf(JsonElement.Parse(value.ToJsonString()));
 
     private static JsonNode MergePart(JsonNode? first, JsonNode second)
     {
@@ -82,7 +84,7 @@ internal static class ContractText
         JsonObject rest = JsonNode.Parse(metadata)!.AsObject();
         if (rest["properties"] is JsonObject properties && properties.Remove(Version) && properties.Count == 0)
             rest.Remove("properties");
-        return rest.Count == 0 ? null : SchemaFormat.Sort(JsonElement.Parse(rest.ToJsonString()));
+        return rest.Count == 0 ? null : Sort(rest);
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Storage;
@@ -19,19 +20,9 @@ internal sealed class JsonObjectText
         return this;
     }
 
-    public JsonObjectText Add(string name, int? value)
-    {
-        if (value is { } number)
-            Begin(name).Append(number.ToString(CultureInfo.InvariantCulture));
-        return this;
-    }
+    public JsonObjectText Add(string name, int? value) => AddJson(name, value?.ToString(CultureInfo.InvariantCulture));
 
-    public JsonObjectText Add(string name, bool? value)
-    {
-        if (value is { } flag)
-            Begin(name).Append(flag ? "true" : "false");
-        return this;
-    }
+    public JsonObjectText Add(string name, bool? value) => value is { } flag ? AddJson(name, flag ? "true" : "false") : this;
 
     /// <summary>Adds a value that is JSON already.</summary>
     public JsonObjectText AddJson(string name, string? json)
@@ -44,6 +35,14 @@ internal sealed class JsonObjectText
     public override string ToString() => $"{text}}}";
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(ToString());
+
+    /// <summary>Parses the key or value of a record.</summary>
+    /// <exception cref="JsonException">The data is no object.</exception>
+    public static JsonElement Parse(byte[] data)
+    {
+        JsonElement value = JsonElement.Parse(data);
+        return value.ValueKind == JsonValueKind.Object ? value : throw new JsonException("a record is no JSON object");
+    }
 
     /// <summary>Returns a JSON array.</summary>
     public static string ArrayOf(IEnumerable<string> items) => $"[{string.Join(',', items)}]";

@@ -1,7 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Registry.Storage;
 
@@ -20,22 +20,20 @@ internal static class KeyFormat
         return Encoding.UTF8.GetBytes(EscapeSurrogates(whole.ToString()));
     }
 
-    /// <summary>Reads a key in any of the forms that versions of Confluent's registry wrote.</summary>
-    public static bool TryRead(byte[] data, [NotNullWhen(true)] out RegistryKey? key)
+    /// <summary>Reads a key in any of the forms that versions of Confluent's registry wrote; null for a key without an effect here.</summary>
+    public static RegistryKey? Read(byte[] data)
     {
-        key = null;
-        JsonElement value = JsonFields.ParseObject(data);
-        if (JsonFields.TextOf(value, "keytype") is not { } name || TypeOf(name) is not { } type)
-            return false;
-        int version = JsonFields.NumberOf(value, "version") ?? 0;
-        string subject = JsonFields.TextOf(value, type == RegistryKeyType.Context ? "context" : "subject") ?? "";
+        JsonElement value = JsonObjectText.Parse(data);
+        if (value.FindText("keytype") is not { } name || TypeOf(name) is not { } type)
+            return null;
+        int version = value.FindInt("version") ?? 0;
+        string subject = value.FindText(type == RegistryKeyType.Context ? "context" : "subject") ?? "";
         if (type == RegistryKeyType.Schema && (subject.Length == 0 || version < 1))
-            return false;
+            return null;
         // The NOOP of Confluent's registry.
         if (type == RegistryKeyType.LastId && subject.Length == 0)
-            return false;
-        key = new RegistryKey(type, subject, type == RegistryKeyType.Schema ? version : 0);
-        return true;
+            return null;
+        return new RegistryKey(type, subject, type == RegistryKeyType.Schema ? version : 0);
     }
 
     // Jackson escapes characters beyond U+FFFF when it writes bytes, though not when it writes a string.

@@ -12,11 +12,11 @@ internal static class RequestFields
 {
     /// <summary>Returns a property with metadata as JSON; null if there is none.</summary>
     public static string? MetadataOf(JsonElement request, string property) =>
-        Find(request, property) is { } value ? Sort(ReadMetadata(value, property)) : null;
+        Find(request, property) is { } value ? ContractText.Sort(ReadMetadata(value, property)) : null;
 
     /// <summary>Returns a property with a set of rules as JSON; null if there is none.</summary>
     public static string? RuleSetOf(JsonElement request, string property) =>
-        Find(request, property) is { } value ? Sort(ReadRuleSet(value, property)) : null;
+        Find(request, property) is { } value ? ContractText.Sort(ReadRuleSet(value, property)) : null;
 
     /// <summary>Returns the value of a setting other than the compatibility level; null if the value removes the setting.</summary>
     public static JsonElement? ReadSetting(JsonElement value, string name)
@@ -28,8 +28,8 @@ internal static class RequestFields
                 ? null
                 : throw RegistryException.Unsupported(name, "it has no keys for encrypted fields"),
             "compatibilityPolicy" => ReadPolicy(value, name),
-            "defaultMetadata" or "overrideMetadata" => Sort(ReadMetadata(value, name)),
-            "defaultRuleSet" or "overrideRuleSet" => Sort(ReadRuleSet(value, name)),
+            "defaultMetadata" or "overrideMetadata" => ContractText.Sort(ReadMetadata(value, name)),
+            "defaultRuleSet" or "overrideRuleSet" => ContractText.Sort(ReadRuleSet(value, name)),
             _ => ReadFlag(value, name) ? "true" : "false",
         };
         return json is null ? null : JsonElement.Parse(json);
@@ -57,7 +57,7 @@ internal static class RequestFields
     {
         Expect(value, name, JsonValueKind.Object);
         JsonObject rules = new();
-        foreach (string list in (string[])["migrationRules", "domainRules", "encodingRules"])
+        foreach (string list in ContractText.RuleLists)
             Copy(value, rules, list, ReadRules);
         if (Find(value, "enableAt") is { } place)
             rules["enableAt"] = ReadChoice(place, "enableAt", "ALL", "CLIENT", "GATEWAY", "SERVER", "NONE");
@@ -148,6 +148,4 @@ internal static class RequestFields
 
     private static RegistryException Invalid(JsonElement value, string name, string expected) =>
         RegistryException.BadRequest($"'{name}' has {value.GetRawText()} instead of {expected}");
-
-    private static string Sort(JsonObject value) => SchemaFormat.Sort(JsonElement.Parse(value.ToJsonString()));
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Moldau.Registry.State;
 using Moldau.Schemas.Text;
@@ -25,19 +24,19 @@ internal static class SchemaFormat
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static SchemaEntry Read(RegistryKey key, byte[] data)
     {
-        JsonElement value = JsonFields.ParseObject(data);
-        int id = JsonFields.NumberOf(value, "id") ?? throw new JsonException("a schema has no id");
+        JsonElement value = JsonObjectText.Parse(data);
+        int id = value.FindInt("id") ?? throw new JsonException("a schema has no id");
         SchemaContent content = ReadContent(value) with { StoredHash = ReadHash(value) };
-        return new SchemaEntry(SubjectName.Parse(key.Subject), key.Version, id, content, JsonFields.IsTrue(value, "deleted"));
+        return new SchemaEntry(SubjectName.Parse(key.Subject), key.Version, id, content, value.Flag("deleted"));
     }
 
     /// <summary>Reads what a schema consists of, from a record or a request.</summary>
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static SchemaContent ReadContent(JsonElement value) =>
         new(
-            JsonFields.TextOf(value, "schemaType") ?? "AVRO",
-            JsonFields.TextOf(value, "schema") ?? "",
-            [.. ReadReferences(value)],
+            value.FindText("schemaType") ?? "AVRO",
+            value.FindText("schema") ?? "",
+            [.. value.Member("references").Items().Select(ReadReference)],
             JsonOf(value, "metadata"),
             JsonOf(value, "ruleSet")
         );
@@ -56,39 +55,18 @@ internal static class SchemaFormat
             );
 
     private static byte[]? ReadHash(JsonElement value) =>
-        value.TryGetProperty("md5", out JsonElement text)
-        && text.ValueKind == JsonValueKind.String
-        && text.TryGetBytesFromBase64(out byte[]? hash)
-        && hash.Length == 16
+        value.Find("md5", JsonValueKind.String) is { } text && text.TryGetBytesFromBase64(out byte[]? hash) && hash.Length == 16
             ? hash
             : null;
 
-    private static IEnumerable<SchemaReference> ReadReferences(JsonElement value)
-    {
-        if (!value.TryGetProperty("references", out JsonElement references) || references.ValueKind != JsonValueKind.Array)
-            yield break;
-        foreach (JsonElement reference in references.EnumerateArray())
-        {
-            if (
-                reference.ValueKind != JsonValueKind.Object
-                || JsonFields.TextOf(reference, "name") is not { } name
-                || JsonFields.TextOf(reference, "subject") is not { } subject
-                || JsonFields.NumberOf(reference, "version") is not { } number
-            )
-                throw new JsonException($"a reference needs 'name', 'subject' and 'version': {reference.GetRawText()}");
-            yield return new SchemaReference(name, subject, number);
-        }
-    }
+    private static SchemaReference ReadReference(JsonElement reference) =>
+        reference.FindText("name") is { } name
+        && reference.FindText("subject") is { } subject
+        && reference.FindInt("version") is { } version
+            ? new SchemaReference(name, subject, version)
+            : throw new JsonException($"a reference needs 'name', 'subject' and 'version': {reference.GetRawText()}");
 
-    /// <summary>Returns an object with its properties sorted by name, so that the same metadata is the same text.</summary>
-    public static string Sort(JsonElement value)
-    {
-        StringBuilder text = new();
-        JsonText.Append(text, value, sorted: true);
-        return text.ToString();
-    }
-
-    /// <summary>Returns a property that is an object, sorted; otherwise null.</summary>
+    /// <summary>Returns a property that is an object, sorted so that the same metadata is the same text; otherwise null.</summary>
     private static string? JsonOf(JsonElement value, string property) =>
-        value.TryGetProperty(property, out JsonElement content) && content.ValueKind == JsonValueKind.Object ? Sort(content) : null;
+        value.Find(property, JsonValueKind.Object) is { } content ? JsonText.KeyOf(content) : null;
 }

@@ -30,7 +30,7 @@ internal static class SettingFormat
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static SettingTable ReadConfig(byte[] data)
     {
-        JsonElement value = JsonFields.ParseObject(data);
+        JsonElement value = JsonObjectText.Parse(data);
         Dictionary<string, JsonElement> values = new(StringComparer.Ordinal);
         foreach (string name in SettingTable.Names)
         {
@@ -46,7 +46,7 @@ internal static class SettingFormat
 
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static string ReadMode(byte[] data) =>
-        JsonFields.TextOf(JsonFields.ParseObject(data), "mode") ?? throw new JsonException("a mode has no value");
+        JsonObjectText.Parse(data).FindText("mode") ?? throw new JsonException("a mode has no value");
 
     /// <summary>Writes the last version that a deletion concerns.</summary>
     public static byte[] WriteVersion(SubjectName subject, int version) =>
@@ -54,13 +54,13 @@ internal static class SettingFormat
 
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static int ReadVersion(byte[] data) =>
-        JsonFields.NumberOf(JsonFields.ParseObject(data), "version") ?? throw new JsonException("a deletion has no version");
+        JsonObjectText.Parse(data).FindInt("version") ?? throw new JsonException("a deletion has no version");
 
     public static byte[] WriteLastId(int id) => new JsonObjectText().Add("lastId", id).ToBytes();
 
     /// <exception cref="JsonException">The value is damaged.</exception>
     public static int ReadLastId(byte[] data) =>
-        JsonFields.NumberOf(JsonFields.ParseObject(data), "lastId") ?? throw new JsonException("the record of the last id has no id");
+        JsonObjectText.Parse(data).FindInt("lastId") ?? throw new JsonException("the record of the last id has no id");
 
     public static byte[] WriteContext(string context) => new JsonObjectText().Add("tenant", "default").Add("context", context).ToBytes();
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Avro;
 
@@ -26,35 +27,20 @@ internal sealed class AvroDefinitionIndex
     private void Add(JsonElement element, string? around)
     {
         SchemaLimits.CheckStack();
-        if (element.ValueKind == JsonValueKind.Array)
-        {
-            foreach (JsonElement branch in element.EnumerateArray())
-                Add(branch, around);
-            return;
-        }
-
+        foreach (JsonElement branch in element.Items())
+            Add(branch, around);
         if (element.ValueKind != JsonValueKind.Object)
             return;
-        if (TextOf(element, "type") is "record" or "error" or "enum" or "fixed" && TextOf(element, "name") is { } text)
+        if (element.FindText("type") is "record" or "error" or "enum" or "fixed" && element.FindText("name") is { } text)
         {
-            AvroName name = resolve(text, TextOf(element, "namespace") ?? around);
+            AvroName name = resolve(text, element.FindText("namespace") ?? around);
             definitions.TryAdd(name.FullName, (element, around));
             around = name.Namespace;
         }
 
-        if (element.TryGetProperty("items", out JsonElement items))
-            Add(items, around);
-        if (element.TryGetProperty("values", out JsonElement values))
-            Add(values, around);
-        if (!element.TryGetProperty("fields", out JsonElement fields) || fields.ValueKind != JsonValueKind.Array)
-            return;
-        foreach (JsonElement field in fields.EnumerateArray())
-        {
-            if (field.ValueKind == JsonValueKind.Object && field.TryGetProperty("type", out JsonElement type))
-                Add(type, around);
-        }
+        Add(element.Member("items"), around);
+        Add(element.Member("values"), around);
+        foreach (JsonElement field in element.Member("fields").Items())
+            Add(field.Member("type"), around);
     }
-
-    private static string? TextOf(JsonElement element, string property) =>
-        element.TryGetProperty(property, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 }

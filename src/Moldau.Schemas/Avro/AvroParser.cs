@@ -109,7 +109,7 @@ internal sealed class AvroParser(bool strict)
     private AvroHeader ParseHeader(JsonElement element, string? around, HashSet<string> reserved)
     {
         string text = RequiredText(element, "name");
-        AvroName name = Resolve(text, OptionalText(element, "namespace") ?? around);
+        AvroName name = Resolve(text, element.FindText("namespace") ?? around);
         CheckName(name.Name);
         if (strict)
         {
@@ -120,7 +120,7 @@ internal sealed class AvroParser(bool strict)
         if (AvroTypeNames.TryGetPrimitive(name.FullName, out _))
             throw Error($"'{name}' is the name of a type of Avro");
         AvroName[] aliases = [.. AliasesOf(element).Select(alias => Resolve(alias, name.Namespace))];
-        return new AvroHeader(name, aliases, OptionalText(element, "doc"), PropertiesOf(element, reserved));
+        return new AvroHeader(name, aliases, element.FindText("doc"), PropertiesOf(element, reserved));
     }
 
     private AvroRecordSchema ParseRecord(JsonElement element, AvroHeader header, bool isError, string? around)
@@ -155,12 +155,12 @@ internal sealed class AvroParser(bool strict)
         string name = RequiredText(element, "name");
         CheckName(name);
         AvroSchema schema = ParseAt("type", Required(element, "type"), around);
-        string order = OptionalText(element, "order")?.ToLowerInvariant() ?? "ascending";
+        string order = element.FindText("order")?.ToLowerInvariant() ?? "ascending";
         if (order is not ("ascending" or "descending" or "ignore"))
             throw Error($"the order '{order}' is not one of ascending, descending and ignore");
         return new AvroField(position, name, schema)
         {
-            Doc = OptionalText(element, "doc"),
+            Doc = element.FindText("doc"),
             Default = element.TryGetProperty("default", out JsonElement value) ? AvroDefaults.Normalize(schema, value) : null,
             Order = order,
             Aliases = AliasesOf(element),
@@ -183,17 +183,14 @@ internal sealed class AvroParser(bool strict)
             symbols.Add(symbol);
         }
 
-        string? standIn = OptionalText(element, "default");
+        string? standIn = element.FindText("default");
         if (standIn is not null && !seen.Contains(standIn))
             throw Error($"the default '{standIn}' of the enum '{header.Name}' is none of its symbols");
         return new AvroEnumSchema(header, symbols, standIn);
     }
 
     private AvroFixedSchema ParseFixed(JsonElement element, AvroHeader header) =>
-        element.TryGetProperty("size", out JsonElement value)
-        && value.ValueKind == JsonValueKind.Number
-        && value.TryGetInt32(out int size)
-        && size >= 0
+        element.FindInt("size") is >= 0 and int size
             ? new AvroFixedSchema(header, size)
             : throw Error($"the fixed type '{header.Name}' needs 'size', an integer from 0 to {int.MaxValue}");
 
@@ -261,10 +258,7 @@ internal sealed class AvroParser(bool strict)
         element.TryGetProperty(property, out JsonElement value) ? value : throw Error($"'{property}' is missing in {Shorten(element)}");
 
     private string RequiredText(JsonElement element, string property) =>
-        OptionalText(element, property) ?? throw Error($"'{property}' is missing in {Shorten(element)}, or is not text");
-
-    private static string? OptionalText(JsonElement element, string property) =>
-        element.TryGetProperty(property, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+        element.FindText(property) ?? throw Error($"'{property}' is missing in {Shorten(element)}, or is not text");
 
     private static string Shorten(JsonElement element) => JsonText.Shorten(element, 100);
 

@@ -19,8 +19,8 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
             return target;
         foreach (string keyword in References)
         {
-            if (Find(place, keyword, JsonValueKind.String) is { } reference)
-                target.All.Add(Follow(place, reference.GetString()!));
+            if (place.Schema.FindText(keyword) is { } reference)
+                target.All.Add(Follow(place, reference));
         }
 
         // Earlier drafts ignore everything beside a reference.
@@ -47,10 +47,10 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
     private void ReadCommon(JsonPlace place, JsonConstraints target)
     {
         target.Types =
-            Find(place, "type", JsonValueKind.String) is { } type ? [type.GetString()!]
-            : Find(place, "type", JsonValueKind.Array) is { } types ? [.. TextsOf(types)]
+            place.Schema.FindText("type") is { } type ? [type]
+            : place.Schema.Find("type", JsonValueKind.Array) is { } types ? [.. TextsOf(types)]
             : null;
-        target.Enum = Find(place, "enum", JsonValueKind.Array)?.EnumerateArray().ToArray();
+        target.Enum = place.Schema.Find("enum", JsonValueKind.Array)?.EnumerateArray().ToArray();
         target.Const = place.Schema.TryGetProperty("const", out JsonElement only) ? only : null;
         target.All.AddRange(ListAt(place, "allOf") ?? []);
         (target.Any, target.One, target.Not) = (ListAt(place, "anyOf"), ListAt(place, "oneOf"), At(place, "not"));
@@ -68,15 +68,15 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         )
         {
             // In draft 4, a boolean makes the other keyword exclusive.
-            if (Find(place, inclusive, JsonValueKind.Number) is { } limit)
-                target.Bounds.Add((inclusive, limit, sign, Find(place, exclusive, JsonValueKind.True) is not null));
-            if (Find(place, exclusive, JsonValueKind.Number) is { } beyond)
+            if (place.Schema.Find(inclusive, JsonValueKind.Number) is { } limit)
+                target.Bounds.Add((inclusive, limit, sign, place.Schema.Flag(exclusive)));
+            if (place.Schema.Find(exclusive, JsonValueKind.Number) is { } beyond)
                 target.Bounds.Add((exclusive, beyond, sign, true));
         }
 
-        target.MultipleOf = Find(place, "multipleOf", JsonValueKind.Number) is { } factor && factor.GetDouble() > 0 ? factor : null;
+        target.MultipleOf = place.Schema.Find("multipleOf", JsonValueKind.Number) is { } factor && factor.GetDouble() > 0 ? factor : null;
         target.Length = RangeOf(place, "Length");
-        target.Pattern = Find(place, "pattern", JsonValueKind.String) is { } pattern ? new JsonTextPattern(pattern.GetString()!) : null;
+        target.Pattern = place.Schema.FindText("pattern") is { } pattern ? new JsonTextPattern(pattern) : null;
     }
 
     private void ReadArray(JsonPlace place, JsonConstraints target)
@@ -88,7 +88,7 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         target.Contains = At(place, "contains");
         target.ContainsCount = RangeOf(place, "Contains", least: 1);
         target.ItemCount = RangeOf(place, "Items");
-        target.HasUniqueItems = Find(place, "uniqueItems", JsonValueKind.True) is not null;
+        target.HasUniqueItems = place.Schema.Flag("uniqueItems");
     }
 
     private void ReadObject(JsonPlace place, JsonConstraints target)
@@ -101,7 +101,7 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         target.UnevaluatedProperties = isModern ? At(place, "unevaluatedProperties") : null;
         target.PropertyNames = At(place, "propertyNames");
         target.PropertyCount = RangeOf(place, "Properties");
-        if (Find(place, "required", JsonValueKind.Array) is { } required)
+        if (place.Schema.Find("required", JsonValueKind.Array) is { } required)
             target.Required.UnionWith(TextsOf(required));
         string[] keywords = isModern ? ["dependentRequired", "dependentSchemas"] : ["dependencies"];
         foreach ((string name, JsonElement needs) in keywords.SelectMany(keyword => MembersOf(place, keyword)))
@@ -119,19 +119,16 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         place.Schema.TryGetProperty(keyword, out JsonElement schema) ? Inner(place, schema) : null;
 
     private JsonConstraints[]? ListAt(JsonPlace place, string keyword) =>
-        Find(place, keyword, JsonValueKind.Array)?.EnumerateArray().Select(schema => Inner(place, schema)).ToArray();
+        place.Schema.Find(keyword, JsonValueKind.Array)?.EnumerateArray().Select(schema => Inner(place, schema)).ToArray();
 
     private static OrderedDictionary<string, JsonElement> MembersOf(JsonPlace place, string keyword) =>
-        Find(place, keyword, JsonValueKind.Object) is { } members ? JsonText.PropertiesOf(members) : [];
+        place.Schema.Find(keyword, JsonValueKind.Object) is { } members ? JsonText.PropertiesOf(members) : [];
 
     private static IEnumerable<string> TextsOf(JsonElement array) => array.EnumerateArray().Select(static text => text.ToString());
 
     private static (long Min, long Max) RangeOf(JsonPlace place, string what, long least = 0) =>
         (
-            (long?)Find(place, $"min{what}", JsonValueKind.Number)?.GetDouble() ?? least,
-            (long?)Find(place, $"max{what}", JsonValueKind.Number)?.GetDouble() ?? long.MaxValue
+            (long?)place.Schema.Find($"min{what}", JsonValueKind.Number)?.GetDouble() ?? least,
+            (long?)place.Schema.Find($"max{what}", JsonValueKind.Number)?.GetDouble() ?? long.MaxValue
         );
-
-    private static JsonElement? Find(JsonPlace place, string keyword, JsonValueKind kind) =>
-        place.Schema.TryGetProperty(keyword, out JsonElement value) && value.ValueKind == kind ? value : null;
 }

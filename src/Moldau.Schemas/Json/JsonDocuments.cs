@@ -51,7 +51,7 @@ internal sealed class JsonDocuments
 
     /// <summary>Gets whether the schema is of draft 2019-09 or 2020-12.</summary>
     public bool IsModern =>
-        TextOf(Root.Schema, "$schema") is { } draft
+        Root.Schema.FindText("$schema") is { } draft
         && (draft.Contains("2019-09", StringComparison.Ordinal) || draft.Contains("2020-12", StringComparison.Ordinal));
 
     /// <summary>Gets the budget for what is read more than once.</summary>
@@ -141,7 +141,7 @@ internal sealed class JsonDocuments
             documents.TryAdd(Key(place.Base), place);
         foreach (string keyword in (string[])["$anchor", "$dynamicAnchor", "$id", "id"])
         {
-            if (TextOf(place.Schema, keyword) is { } text && (keyword[^1] == 'r' || text.StartsWith('#')))
+            if (place.Schema.FindText(keyword) is { } text && (keyword[^1] == 'r' || text.StartsWith('#')))
             {
                 Chars.Spend(place.Base.AbsoluteUri.Length);
                 anchors.TryAdd($"{Key(place.Base)}#{text.TrimStart('#')}", place);
@@ -157,14 +157,7 @@ internal sealed class JsonDocuments
 
     // A property can be called "id" too, whose schema is no text.
     private static string? IdOf(JsonElement schema) =>
-        (TextOf(schema, "$id") ?? TextOf(schema, "id")) is { } id && !id.StartsWith('#') ? id : null;
-
-    private static string? TextOf(JsonElement schema, string keyword) =>
-        schema.ValueKind == JsonValueKind.Object
-        && schema.TryGetProperty(keyword, out JsonElement value)
-        && value.ValueKind == JsonValueKind.String
-            ? value.GetString()
-            : null;
+        (schema.FindText("$id") ?? schema.FindText("id")) is { } id && !id.StartsWith('#') ? id : null;
 
     private static string Key(Uri address) => address.AbsoluteUri.Split('#')[0];
 

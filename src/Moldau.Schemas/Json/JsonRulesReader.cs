@@ -202,13 +202,10 @@ internal sealed class JsonRulesReader
         bool hasList = !hasPrefix && schema.TryGetProperty("items", out JsonElement items) && items.ValueKind == JsonValueKind.Array;
         string more = hasPrefix ? "items" : "additionalItems";
         // In later drafts, false stands for an array that has no more items.
-        bool isEmpty = isModern && !hasPrefix && !hasList && KindOf(schema, "items") == JsonValueKind.False;
+        bool isEmpty = isModern && !hasPrefix && !hasList && schema.Member("items").ValueKind == JsonValueKind.False;
         return new ArrayRules
         {
-            AllItems =
-                hasPrefix || hasList || isEmpty || (isModern && KindOf(schema, "items") == JsonValueKind.True)
-                    ? null
-                    : ReadOptional(place, "items"),
+            AllItems = hasPrefix || hasList || isEmpty || (isModern && schema.Flag("items")) ? null : ReadOptional(place, "items"),
             Items =
                 hasPrefix || hasList
                     ?
@@ -218,14 +215,14 @@ internal sealed class JsonRulesReader
                             .Select(item => ReadAt(place, item)),
                     ]
                     : [],
-            PermitsMore = !isEmpty && KindOf(schema, more) != JsonValueKind.False,
-            MoreItems = KindOf(schema, more) == JsonValueKind.Object ? ReadOptional(place, more) : null,
+            PermitsMore = !isEmpty && schema.Member(more).ValueKind != JsonValueKind.False,
+            MoreItems = schema.Member(more).ValueKind == JsonValueKind.Object ? ReadOptional(place, more) : null,
             Unevaluated = isModern ? ReadOptional(place, "unevaluatedItems") : null,
             CountMax = CountOf(schema, "maxItems"),
             CountMin = CountOf(schema, "minItems"),
             ContainsMax = CountOf(schema, "maxContains"),
             ContainsMin = CountOf(schema, "minContains") ?? (isModern && schema.TryGetProperty("contains", out _) ? BigInteger.One : null),
-            AreUnique = KindOf(schema, "uniqueItems") == JsonValueKind.True,
+            AreUnique = schema.Flag("uniqueItems"),
         };
     }
 
@@ -236,14 +233,13 @@ internal sealed class JsonRulesReader
         {
             Properties = ReadMap(place, "properties"),
             // Draft 3 had a boolean here, which others ignore.
-            Required =
-                KindOf(schema, "required") == JsonValueKind.Array
-                    ? [.. schema.GetProperty("required").EnumerateArray().Select(TextOf)]
-                    : [],
+            Required = [.. schema.Member("required").Items().Select(TextOf)],
             Patterns = ReadMap(place, "patternProperties"),
-            PermitsMore = KindOf(schema, "additionalProperties") != JsonValueKind.False,
+            PermitsMore = schema.Member("additionalProperties").ValueKind != JsonValueKind.False,
             MoreProperties =
-                KindOf(schema, "additionalProperties") == JsonValueKind.Object ? ReadOptional(place, "additionalProperties") : null,
+                schema.Member("additionalProperties").ValueKind == JsonValueKind.Object
+                    ? ReadOptional(place, "additionalProperties")
+                    : null,
             Unevaluated = isModern ? ReadOptional(place, "unevaluatedProperties") : null,
             RulesWith = isModern ? ReadMap(place, "dependentSchemas") : [],
             CountMax = CountOf(schema, "maxProperties"),
@@ -283,9 +279,6 @@ internal sealed class JsonRulesReader
 
     private static bool HasAny(JsonElement schema, string[] keywords) => keywords.Any(keyword => schema.TryGetProperty(keyword, out _));
 
-    private static JsonValueKind KindOf(JsonElement schema, string keyword) =>
-        schema.TryGetProperty(keyword, out JsonElement value) ? value.ValueKind : JsonValueKind.Undefined;
-
     private IEnumerable<JsonElement> Distinct(JsonElement schemas)
     {
         documents.Chars.Spend(JsonText.SizeOf(schemas));
@@ -303,8 +296,7 @@ internal sealed class JsonRulesReader
             : throw new SchemaException($"expected text instead of {JsonText.Shorten(value)}");
 
     // In draft 4, exclusiveMaximum is a boolean.
-    private static double? NumberOf(JsonElement schema, string keyword) =>
-        schema.TryGetProperty(keyword, out JsonElement value) && value.ValueKind == JsonValueKind.Number ? value.GetDouble() : null;
+    private static double? NumberOf(JsonElement schema, string keyword) => schema.Find(keyword, JsonValueKind.Number)?.GetDouble();
 
     private static BigInteger? CountOf(JsonElement schema, string keyword)
     {

@@ -122,6 +122,13 @@ internal sealed record ProtoOption(string Name, bool IsExtension, ProtoValue Val
 {
     public static readonly ProtoOption MapEntry = new("map_entry", false, new ProtoValue(ProtoValueKind.Word, "true"));
 
+    /// <summary>Gets the entries of the value. <c>(option).tags = "A"</c> means the same as <c>(option) = { tags: ["A"] }</c>.</summary>
+    public List<KeyValuePair<string, ProtoValue>> Entries => Value.Part is { } part ? [new(part.Name, part.Value)] : Value.Entries;
+
+    /// <summary>Returns the values of the entries with a key. A list stands for its items.</summary>
+    public List<ProtoValue> ValuesOf(string key) =>
+        ProtoValue.Concat(Entries.Where(entry => entry.Key == key).Select(static entry => entry.Value)).Items;
+
     /// <summary>Returns the value of a standard option; null if it is not set.</summary>
     public static ProtoValue? Find(List<ProtoOption> options, string name) =>
         options.Find(option => !option.IsExtension && option.Name == name)?.Value;

@@ -13,8 +13,8 @@ internal static class ProtoTags
     {
         (List<ProtoOption> options, string name) = Find(file, place) ?? throw place.NotFound();
         ProtoOption[] known = [.. options.Where(option => option.IsExtension && option.Name == name)];
-        List<KeyValuePair<string, ProtoValue>> entries = [.. known.SelectMany(static option => EntriesOf(option.Value))];
-        IEnumerable<string> before = entries.Where(static entry => entry.Key == Entry).SelectMany(static entry => TextsOf(entry.Value));
+        List<KeyValuePair<string, ProtoValue>> entries = [.. known.SelectMany(static option => option.Entries)];
+        IEnumerable<string> before = known.SelectMany(static option => option.ValuesOf(Entry)).Select(static tag => tag.Text);
         string[] tags = isAdded ? SchemaTags.Change(before, place.Tags, []) : SchemaTags.Change(before, [], place.Tags);
         entries.RemoveAll(static entry => entry.Key == Entry);
         if (tags.Length > 0)
@@ -53,11 +53,4 @@ internal static class ProtoTags
         };
         return fields.FirstOrDefault(field => field.Name == names[^1]) is { } match ? (match.Options, "confluent.field_meta") : null;
     }
-
-    // (option).tags = "A" means the same as (option) = { tags: ["A"] }.
-    private static IEnumerable<KeyValuePair<string, ProtoValue>> EntriesOf(ProtoValue value) =>
-        value.Part is { } part ? [new(part.Name, part.Value)] : value.Entries;
-
-    private static IEnumerable<string> TextsOf(ProtoValue value) =>
-        value.Kind == ProtoValueKind.List ? value.Items.Select(static item => item.Text) : [value.Text];
 }

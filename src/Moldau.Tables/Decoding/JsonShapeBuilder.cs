@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Moldau.Schemas.Json;
+using Moldau.Schemas.Text;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Decoding;
@@ -14,7 +15,7 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
 
     // The references that lead to the current part.
     private readonly HashSet<string> open = ["mem://input/#"];
-    private readonly bool isInferred = isDefinition && Keyword(documents.Root, DefinitionSchema.Inferred).ValueKind == JsonValueKind.True;
+    private readonly bool isInferred = isDefinition && documents.Root.Schema.Flag(DefinitionSchema.Inferred);
     private int count;
     private int steps;
 
@@ -31,7 +32,7 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
         List<(string Type, JsonPlace Place)> found = [];
         HashSet<string> entered = [];
         if (!places.All(place => Collect(place, found, entered, 0)))
-            return Any();
+            return JsonShape.Any();
         open.UnionWith(entered);
         bool hasReals = found.Exists(static each => each.Type == "number");
         ILookup<string, JsonPlace> byType = found.ToLookup(
@@ -47,15 +48,12 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
         {
             [] => new(TypeKind.String) { IsJson = true, IsNull = found.Count > 0 },
             [var only] => only,
-            _ when members.Any(static member => member.IsJson) => Any(),
+            _ when members.Any(static member => member.IsJson) => JsonShape.Any(),
             _ => new(TypeKind.Struct, members) { IsUnion = true },
         };
     }
 
-    private static JsonShape Any() => JsonShape.Any();
-
-    private static JsonElement Keyword(JsonPlace place, string name) =>
-        place.Schema.ValueKind == JsonValueKind.Object && place.Schema.TryGetProperty(name, out JsonElement value) ? value : default;
+    private static JsonElement Keyword(JsonPlace place, string name) => place.Schema.Member(name);
 
     private static JsonElement[] ItemsOf(JsonElement value) =>
         value.ValueKind switch
@@ -90,9 +88,9 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
             return false;
         int before = found.Count;
         found.AddRange(TypesOf(place).Select(type => (type, place)));
-        if (Keyword(place, "$ref") is { ValueKind: JsonValueKind.String } reference)
+        if (place.Schema.FindText("$ref") is { } reference)
         {
-            JsonPlace target = documents.Find(place, reference.GetString()!, out string name);
+            JsonPlace target = documents.Find(place, reference, out string name);
             if (open.Contains(name))
                 return false;
             entered.Add(name);
@@ -118,8 +116,11 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
             "string" when places.All(static place => Keyword(place, "format").ToString() == "date-time") => new(TypeKind.TimestampTz),
             "string" when places.All(static place => Keyword(place, "format").ToString() == "date") => new(TypeKind.Date),
             "string" => new(TypeKind.String),
-            _ when depth >= Shape.DepthMax => Any(),
-            "array" => new(TypeKind.List, places.Any(static place => Has(place, "prefixItems")) ? Any() : PartOf(places, "items", depth)),
+            _ when depth >= Shape.DepthMax => JsonShape.Any(),
+            "array" => new(
+                TypeKind.List,
+                places.Any(static place => Has(place, "prefixItems")) ? JsonShape.Any() : PartOf(places, "items", depth)
+            ),
             _ => ObjectOf(places, depth),
         };
 
@@ -146,17 +147,11 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
         JsonShape[] fields =
         [
             .. places
-                .Where(static place => Keyword(place, "properties").ValueKind == JsonValueKind.Object)
                 .SelectMany(place =>
-                    Keyword(place, "properties").EnumerateObject().Select(p => (p.Name, Place: documents.Enter(place, p.Value)))
+                    Keyword(place, "properties").Properties().Select(p => (p.Name, Place: documents.Enter(place, p.Value)))
                 )
                 .GroupBy(static property => property.Name, static property => property.Place)
-                .Select(same =>
-                {
-                    JsonShape shape = Build(same, depth + 1);
-                    shape.Name = same.Key;
-                    return shape;
-                }),
+                .Select(same => Build(same, depth + 1).Named(same.Key)),
         ];
         bool hasPatterns = places.Any(static place => Has(place, "patternProperties"));
         bool isClosed = !hasPatterns && places.All(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.False);
@@ -164,6 +159,6 @@ internal sealed class JsonShapeBuilder(JsonDocuments documents, bool isDefinitio
             return new(TypeKind.Struct, fields) { IsClosed = isClosed };
         return !hasPatterns && places.Any(static place => Keyword(place, "additionalProperties").ValueKind == JsonValueKind.Object)
             ? new(TypeKind.Map, new(TypeKind.String), PartOf(places, "additionalProperties", depth))
-            : Any();
+            : JsonShape.Any();
     }
 }

@@ -140,14 +140,10 @@ internal sealed class ProtoShape(ProtoShape.Reading how, TypeKind kind, params P
     // As in [(confluent.field_meta) = { params: [{ key: "scale", value: "2" }] }].
     private static int? Parameter(ProtoField? field, string name)
     {
-        IEnumerable<ProtoValue> pairs = (field?.Options ?? [])
-            .Where(static option => option.Name.EndsWith("field_meta", StringComparison.Ordinal))
-            .SelectMany(static option =>
-                option.Value.Part is { } part ? [KeyValuePair.Create(part.Name, part.Value)] : option.Value.Entries
-            )
-            .Where(static entry => entry.Key == "params")
-            .Select(static entry => entry.Value);
-        ProtoValue? pair = ProtoValue.Concat(pairs).Items.Find(each => TextOf(each, "key") == name);
+        ProtoValue? pair = field
+            ?.Options.Where(static option => option.Name.EndsWith("field_meta", StringComparison.Ordinal))
+            .SelectMany(static option => option.ValuesOf("params"))
+            .FirstOrDefault(each => TextOf(each, "key") == name);
         return byte.TryParse(TextOf(pair, "value"), out byte number) ? number : null;
 
         static string? TextOf(ProtoValue? map, string key) => map?.Entries.Find(entry => entry.Key == key).Value?.Text;
