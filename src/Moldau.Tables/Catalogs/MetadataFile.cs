@@ -80,15 +80,8 @@ internal static class MetadataFile
         foreach (string name in (string[])["snapshots", "statistics", "partition-statistics"])
             (json[name] as JsonArray)?.RemoveAll(item => expired.Contains(item.FindNumber("snapshot-id")));
         // JSON that gets one field after the other leaves many schemas.
-        HashSet<long?> used =
-        [
-            json.Number("current-schema-id"),
-            .. json.Objects("snapshots").Select(static each => each.FindNumber("schema-id")),
-        ];
-        if (json["properties"].FindText(ColumnOrigin.Key) is not null && !used.Contains(null))
-            (json["schemas"] as JsonArray)?.RemoveAll(schema =>
-                !used.Contains(schema.FindNumber("schema-id")) && schema.FindNumber("schema-id") < json.Number("current-schema-id")
-            );
+        HashSet<long?> unused = [.. TableMetadata.FindUnusedSchemas(json)];
+        (json["schemas"] as JsonArray)?.RemoveAll(schema => unused.Contains(schema.FindNumber("schema-id")));
         // A log with a hole would give a query for a time the wrong snapshot.
         if (json["snapshot-log"] is JsonArray log)
             log.RemoveRange(0, log.ToList().FindLastIndex(item => expired.Contains(item.FindNumber("snapshot-id"))) + 1);

@@ -1,7 +1,7 @@
-using System.Numerics;
 using Moldau.Encodings;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
+using Moldau.Schemas.Text;
 using Moldau.Tables.Columns;
 using Moldau.Tables.Iceberg;
 using static Moldau.Tables.Decoding.ProtoShape;
@@ -11,8 +11,6 @@ namespace Moldau.Tables.Decoding;
 /// <summary>Reads a Protobuf message into columns. Of a field that occurs twice the last value counts, and messages are merged.</summary>
 internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string message) : RecordDecoder
 {
-    private static readonly int EpochDay = DateOnly.FromDateTime(DateTime.UnixEpoch).DayNumber;
-
     private readonly ProtoShape root = ProtoShape.Of(schema, message);
     private readonly ProtoDecoder printer = new(schema) { JsonBytesMax = JsonBytesMax };
 
@@ -85,7 +83,7 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
     private static void SetDate(int year, int month, int day, Binding target, int slot)
     {
         if (year is >= 1 and <= 9999 && month is >= 1 and <= 12 && day >= 1 && day <= DateTime.DaysInMonth(year, month))
-            target.SetInteger(slot, new DateOnly(year, month, day).DayNumber - EpochDay);
+            target.SetInteger(slot, new DateOnly(year, month, day).DayNumber - TimeText.EpochDay);
         else if ((year, month, day) != (0, 0, 0))
             throw new SchemaDataException($"{year}-{month}-{day} is no complete date");
     }
@@ -94,9 +92,8 @@ internal sealed class ProtoRecordDecoder(ParsedProtoSchema schema, string messag
     {
         if (digits == 0)
             return unscaled;
-        BigInteger factor = BigInteger.Pow(10, (int)Math.Min(Math.Abs(digits), 2 * IcebergType.PrecisionMax));
-        (BigInteger value, BigInteger rest) = digits > 0 ? (unscaled * factor, BigInteger.Zero) : BigInteger.DivRem(unscaled, factor);
-        return rest.IsZero
+        int scale = (int)Math.Clamp(digits, -2 * IcebergType.PrecisionMax, 2 * IcebergType.PrecisionMax);
+        return new TypedDecimal(unscaled, 0).Rescale(scale) is { } value
             ? Int128.CreateSaturating(value)
             : throw new SchemaDataException("a decimal has more places than its field declares");
     }

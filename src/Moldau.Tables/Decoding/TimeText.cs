@@ -14,7 +14,7 @@ internal static class TimeText
 {
     private const int DateLength = 10;
 
-    private static readonly int EpochDay = DateOnly.FromDateTime(DateTime.UnixEpoch).DayNumber;
+    public static readonly int EpochDay = DateOnly.FromDateTime(DateTime.UnixEpoch).DayNumber;
 
     public static bool TryReadDate(ReadOnlySpan<byte> text, out int days)
     {

@@ -104,12 +104,16 @@ internal sealed class TableMetadata
         || json.Objects("schemas").Any(schema => schema["identifier-field-ids"] is JsonArray ids && ids.Any(each => each.AsNumber() == id));
 
     /// <summary>Returns the ids of the earlier schemas that neither a snapshot nor the origin of a column needs.</summary>
-    public long[] FindUnusedSchemas()
+    public long[] FindUnusedSchemas() => FindUnusedSchemas(json);
+
+    /// <inheritdoc cref="FindUnusedSchemas()"/>
+    public static long[] FindUnusedSchemas(JsonObject json)
     {
         HashSet<long?> used = [.. json.Objects("snapshots").Select(static each => each.FindNumber("schema-id"))];
-        return Property(ColumnOrigin.Key) is null || used.Contains(null)
-            ? []
-            : [.. json.Objects("schemas").Select(static each => each.Number("schema-id")).Where(id => id < SchemaId && !used.Contains(id))];
+        if (json["properties"].FindText(ColumnOrigin.Key) is null || used.Contains(null))
+            return [];
+        long current = json.Number("current-schema-id");
+        return [.. json.Objects("schemas").Select(static each => each.Number("schema-id")).Where(id => id < current && !used.Contains(id))];
     }
 
     public string? Property(string name) => properties.GetValueOrDefault(name);

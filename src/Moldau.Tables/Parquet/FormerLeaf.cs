@@ -55,7 +55,7 @@ internal static class FormerLeaf
     }
 
     private static int DayNumberOf(long days) =>
-        days + DateOnly.FromDateTime(DateTime.UnixEpoch).DayNumber is >= 0 and var number && number <= DateOnly.MaxValue.DayNumber
+        days + TimeText.EpochDay is >= 0 and var number && number <= DateOnly.MaxValue.DayNumber
             ? (int)number
             : throw new InvalidDataException("it has a date beyond the years 1 to 9999");
 }

@@ -8,13 +8,14 @@ namespace Moldau.Tables.Upkeep;
 /// Replaces a worker's equality deletes by position deletes, which all readers apply. The first release wrote them for each commit; now they
 /// are written only for files of others that the worker cannot read.
 /// </summary>
-internal static class EqualityConversion
+internal sealed class EqualityConversion(LakeTable lake, FileInventory files)
 {
+    private readonly KeyScan scan = new(lake, null, lake.Context.NextId());
+    private readonly Dictionary<LiveFile, RowSet> removed = [];
+
     /// <summary>Commits the conversion. Returns why that is not possible, or null.</summary>
-    public static async Task<string?> TryRunAsync(LakeTable lake, FileInventory files, CancellationToken cancellation)
+    public async Task<string?> TryRunAsync(CancellationToken cancellation)
     {
-        var scan = new KeyScan(lake, null, lake.Context.NextId());
-        Dictionary<LiveFile, RowSet> removed = [];
         try
         {
             foreach (
@@ -33,7 +34,7 @@ internal static class EqualityConversion
                         cancellation
                     );
                     if (sequences.Count >= lake.Context.Pacing.MergeKeysMax || file == same.Last().File)
-                        await FindAsync(lake, files, scan, (column, sequences), removed, cancellation);
+                        await FindAsync(column, sequences, cancellation);
                 }
             }
         }
@@ -50,26 +51,19 @@ internal static class EqualityConversion
         return null;
     }
 
-    private static async Task FindAsync(
-        LakeTable lake,
-        FileInventory files,
-        KeyScan scan,
-        (IcebergField Column, Dictionary<UInt128, long> Sequences) deletes,
-        Dictionary<LiveFile, RowSet> removed,
-        CancellationToken cancellation
-    )
+    private async Task FindAsync(IcebergField column, Dictionary<UInt128, long> sequences, CancellationToken cancellation)
     {
-        long highest = deletes.Sequences.Values.DefaultIfEmpty().Max();
+        long highest = sequences.Values.DefaultIfEmpty().Max();
         foreach (LiveFile file in files.Data.Where(file => file.Sequence < highest))
         {
             RowSet rows = removed.GetValueOrDefault(file) ?? (removed[file] = new RowSet(file.Rows));
             await scan.ReadAsync(
                 file,
-                [deletes.Column],
+                [column],
                 null,
                 (position, key, _) =>
                 {
-                    if (deletes.Sequences.GetValueOrDefault(key) > file.Sequence && lake.Deleted.Of(file)?.Contains(position) != true)
+                    if (sequences.GetValueOrDefault(key) > file.Sequence && lake.Deleted.Of(file)?.Contains(position) != true)
                         rows.Add(position);
                 },
                 cancellation
@@ -77,6 +71,6 @@ internal static class EqualityConversion
             if (rows.Count > 0 && file.Spec is null)
                 throw new UnmergeableException(file, FileInventory.ForeignPartitioning);
         }
-        deletes.Sequences.Clear();
+        sequences.Clear();
     }
 }

@@ -28,7 +28,7 @@ internal sealed class FileMerge(LakeTable lake)
             return false;
         FileInventory files = await FileInventory.TakeSmallAsync(lake, table, cancellation);
         string? obstacle = null;
-        if (files.EqualityDeletes.Count > 0 && (obstacle = await EqualityConversion.TryRunAsync(lake, files, cancellation)) is null)
+        if (files.EqualityDeletes.Count > 0 && (obstacle = await new EqualityConversion(lake, files).TryRunAsync(cancellation)) is null)
             return true;
         var replacement = new FileReplacement(lake, files);
         foreach (List<LiveFile> partition in FileReplacement.ByPartition(Choose(files)))

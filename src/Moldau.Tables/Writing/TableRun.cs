@@ -169,7 +169,7 @@ internal sealed class TableRun
     {
         FileInventory files = await FileInventory.TakeSmallAsync(writer.Lake, writer.Lake.Metadata, cancellation);
         if (files.EqualityDeletes.Count > 0)
-            await EqualityConversion.TryRunAsync(writer.Lake, files, cancellation);
+            await new EqualityConversion(writer.Lake, files).TryRunAsync(cancellation);
     }
 
     private ErrorReplay NewReplay(CancellationToken cancellation) =>

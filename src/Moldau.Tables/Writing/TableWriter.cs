@@ -166,7 +166,17 @@ internal sealed class TableWriter
             {
                 if (puts.Count == PutsMax)
                     await puts.Dequeue();
-                puts.Enqueue(await BeginPutAsync(parquet, batch, rows, partition, written, cancellation));
+                SnapshotDraft files = draft ??= new SnapshotDraft(Lake);
+                string key = files.NewDataKey();
+                await context.ComputeAsync(() =>
+                {
+                    parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
+                    ManifestEntry entry = ManifestEntry.Of(Lake.Folder.PathOf(key), parquet.Finish(), partition);
+                    files.Add(batch.Plan.Spec, entry);
+                    written.Add(new LiveFile(entry.Path, entry.SizeBytes, entry.Rows, 0, batch.Plan.Spec, partition, "", 0));
+                });
+                await files.SpillAsync(cancellation);
+                puts.Enqueue(Lake.Folder.PutAsync(key, parquet.Take(), cancellation));
             }
         }
         finally
@@ -213,27 +223,5 @@ internal sealed class TableWriter
         {
             return false;
         }
-    }
-
-    private async Task<Task> BeginPutAsync(
-        ParquetWriter parquet,
-        RowBatch batch,
-        ReadOnlyMemory<int> rows,
-        PartitionValue partition,
-        List<LiveFile> written,
-        CancellationToken cancellation
-    )
-    {
-        SnapshotDraft files = draft ??= new SnapshotDraft(Lake);
-        string key = files.NewDataKey();
-        await context.ComputeAsync(() =>
-        {
-            parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
-            ManifestEntry entry = ManifestEntry.Of(Lake.Folder.PathOf(key), parquet.Finish(), partition);
-            files.Add(batch.Plan.Spec, entry);
-            written.Add(new LiveFile(entry.Path, entry.SizeBytes, entry.Rows, 0, batch.Plan.Spec, partition, "", 0));
-        });
-        await files.SpillAsync(cancellation);
-        return Lake.Folder.PutAsync(key, parquet.Take(), cancellation);
     }
 }
