@@ -83,4 +83,12 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <exception cref="PageException">It is missing.</exception>
     public string Required(string name) =>
         this[name] is { Length: > 0 } text ? text : throw new PageException(400, $"'{name}' is missing.");
+
+    /// <summary>Returns a required field that the reader has typed once more, to confirm a change that cannot be undone.</summary>
+    /// <exception cref="PageException">It is missing, or the reader has typed something else.</exception>
+    public string Confirmed(string name, string what, string purpose)
+    {
+        string text = Required(name);
+        return this["confirmed"] == text ? text : throw new PageException(400, $"Type {what}, {text}, to {purpose}.");
+    }
 }

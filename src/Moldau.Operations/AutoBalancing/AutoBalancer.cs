@@ -39,8 +39,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
     /// <summary>Returns whether a broker has automatic balancing turned on.</summary>
     public static async Task<bool> IsEnabledAsync(IClusterAccess cluster, int broker)
     {
-        var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
-        IReadOnlyList<ConfigEntry> entries = await cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation);
+        IReadOnlyList<ConfigEntry> entries = await BrokerSettings.EntriesAsync(cluster, broker);
         return entries.Any(static each => each.Name == AutoBalanceOptions.EnableKey && bool.TryParse(each.Value, out bool isOn) && isOn);
     }
 

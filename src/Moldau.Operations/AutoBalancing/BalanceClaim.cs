@@ -27,10 +27,7 @@ internal sealed record BalanceClaim(int Node, IReadOnlyList<string> Rates, IRead
     /// <summary>Returns the claim that a broker knows; null if there is none. One that is malformed owns nothing.</summary>
     public static async Task<BalanceClaim?> ReadAsync(IClusterAccess cluster, int broker)
     {
-        IReadOnlyList<ConfigEntry> entries = await cluster.Admin.Configs.DescribeAsync(
-            new ConfigResource(ConfigResourceType.Broker, $"{broker}"),
-            cancellation: cluster.Cancellation
-        );
+        IReadOnlyList<ConfigEntry> entries = await BrokerSettings.EntriesAsync(cluster, broker);
         if (entries.FirstOrDefault(static each => each is { Name: Key, Source: ConfigSource.DynamicDefaultBroker })?.Value is not { } text)
             return null;
         return text.Split(';') is [var node, var rates, var moves] && int.TryParse(node, CultureInfo.InvariantCulture, out int id)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Declarative.Kinds;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Checks;
@@ -62,7 +63,7 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
         bool Inherits(string key) => Find(changes, key) is { Operation: ConfigOperation.Delete } && OwnValue(present, key) is not null;
         IReadOnlyList<ConfigEntry> defaults = [];
         if (RetentionKeys.Any(Inherits) && (await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation)).Brokers is [var first, ..])
-            defaults = await DescribeAsync(first.Id);
+            defaults = await BrokerSettings.EntriesAsync(cluster, first.Id);
         string? Before(string key) => Find(present, key)?.Value;
         string? After(string key) =>
             Inherits(key) ? RetentionRisks.DefaultOf(key, defaults, ConfigSource.DynamicBroker) : Find(changes, key)?.Value ?? Before(key);
@@ -82,7 +83,7 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
         {
             if (!isOfAll && resource.Name != $"{broker.Id}")
                 continue;
-            IReadOnlyList<ConfigEntry> entries = await DescribeAsync(broker.Id);
+            IReadOnlyList<ConfigEntry> entries = await BrokerSettings.EntriesAsync(cluster, broker.Id);
             ConfigEntry[] kept = [.. entries.Where(each => isOfAll && each.Source == ConfigSource.DynamicBroker)];
             foreach (ConfigEntry entry in kept.Where(entry => changes.Any(each => each.Name == entry.Name && each.Value != entry.Value)))
                 check.Warn(
@@ -149,9 +150,6 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
         if (effects.Any(static each => each.Lowered(RetentionBytes) is not null))
             await readers.BeforeSizeLimitAsync(topic);
     }
-
-    private Task<IReadOnlyList<ConfigEntry>> DescribeAsync(int broker) =>
-        cluster.Admin.Configs.DescribeAsync(new ConfigResource(ConfigResourceType.Broker, $"{broker}"), cancellation: cluster.Cancellation);
 
     private static ConfigSource SourceOf(ConfigResource resource) =>
         resource.Type == ConfigResourceType.Topic ? ConfigSource.DynamicTopic

@@ -113,9 +113,7 @@ internal sealed class TopicReaders(ChangeCheck check)
                 : await cluster.Admin.Partitions.ListOffsetsAsync(partitions, spec, cancellation: cluster.Cancellation);
         if (listed.FirstOrDefault(static each => each.Error != ErrorCode.None) is { } failed)
             check.Unknown(Question, $"{failed.Partition}: {AccessErrors.Explain(failed.Error, ApiKey.ListOffsets)}");
-        return listed
-            .Where(static each => each.Error == ErrorCode.None)
-            .ToDictionary(static each => each.Partition, static each => each.Offset);
+        return LogOffsets.Found(listed);
     }
 
     private Task<List<Reader>> ReadAsync() => readers ??= ReadAllAsync();

@@ -19,6 +19,11 @@ internal sealed record BrokerSettings(int Broker, IReadOnlyList<ConfigEntry> Ent
     /// <summary>Returns the value of a key that is a whole number; null if it has none.</summary>
     public long? NumberOf(string key) => long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long number) ? number : null;
 
+    /// <summary>Returns the configuration of a broker.</summary>
+    /// <exception cref="KafkaException">It does not answer, or the caller may not read it.</exception>
+    public static Task<IReadOnlyList<ConfigEntry>> EntriesAsync(IClusterAccess cluster, int broker) =>
+        cluster.Admin.Configs.DescribeAsync(new ConfigResource(ConfigResourceType.Broker, $"{broker}"), cancellation: cluster.Cancellation);
+
     /// <summary>Returns the configuration of the broker that answers first; null if the caller may not read it, or none answers.</summary>
     /// <exception cref="KafkaException">The cluster cannot be reached.</exception>
     public static async Task<BrokerSettings?> ReadAnyAsync(IClusterAccess cluster)

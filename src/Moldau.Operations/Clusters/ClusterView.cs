@@ -44,10 +44,7 @@ internal sealed record ClusterView(
     public IReadOnlyDictionary<TopicPartition, PartitionTraffic> Traffic { get; init; } =
         new Dictionary<TopicPartition, PartitionTraffic>();
 
-    public IEnumerable<(TopicPartition Id, PartitionMetadata State)> Partitions =>
-        Topics.SelectMany(static topic =>
-            topic.Partitions.Select(partition => (new TopicPartition(topic.Name, partition.Number), partition))
-        );
+    public IEnumerable<(TopicPartition Id, PartitionMetadata State)> Partitions => DescribedTopic.PartitionsOf(Topics);
 
     /// <summary>Gets the brokers that count as alive, but do not answer.</summary>
     public IEnumerable<int> Unreachable =>
@@ -71,12 +68,7 @@ internal sealed record ClusterView(
         BrokerSurvey brokers = await SurveyAsync(session, cluster);
         if (await Visibility.OfTopicsAsync(session, brokers.HiddenTopics) is { } refusal)
             throw refusal;
-        return new ClusterView(cluster, topics, brokers.Directories, moving)
-        {
-            Reports = brokers.Reports,
-            Differences = await SettingComparison.ReadAsync(session, brokers),
-            Delays = brokers.Delays,
-        };
+        return await OfAsync(session, cluster, topics, moving, brokers);
     }
 
     /// <summary>
@@ -88,15 +80,24 @@ internal sealed record ClusterView(
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
         (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
             await OngoingReassignments.ReadAsync(session);
-        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
-        return new ClusterView(cluster, topics, brokers.Directories, moving)
+        return await OfAsync(session, cluster, topics, moving, await BrokerSurvey.ReadAsync(session, cluster));
+    }
+
+    /// <summary>Returns the view with the answers to a survey. Brokers that have not reported their settings are asked for them.</summary>
+    public static async Task<ClusterView> OfAsync(
+        IClusterAccess session,
+        ClusterDescription cluster,
+        IReadOnlyList<TopicMetadata> topics,
+        IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving,
+        BrokerSurvey brokers
+    ) =>
+        new(cluster, topics, brokers.Directories, moving)
         {
             Refusals = brokers.Refusals,
             Reports = brokers.Reports,
             Differences = await SettingComparison.ReadAsync(session, brokers),
             Delays = brokers.Delays,
         };
-    }
 
     /// <summary>Reads the log directories of all brokers. A broker that is down is omitted.</summary>
     /// <exception cref="KafkaException">A broker that runs could not be asked.</exception>

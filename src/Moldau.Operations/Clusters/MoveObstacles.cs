@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Operations.Diagnosing;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Clusters;
@@ -8,9 +9,6 @@ namespace Moldau.Operations.Clusters;
 /// <param name="Leaderless">The partitions that cannot be copied, because they have no leader.</param>
 internal sealed record MoveObstacles(IReadOnlyList<int> Down, IReadOnlyList<TopicPartition> Leaderless)
 {
-    // A longer list would hide the command that follows it.
-    private const int NamedPartitions = 5;
-
     /// <summary>Returns the obstacles; null if a reassignment can go on, or if there is none.</summary>
     /// <param name="moves">The reassignments in progress.</param>
     /// <param name="alive">The brokers that are up.</param>
@@ -40,9 +38,9 @@ internal sealed record MoveObstacles(IReadOnlyList<int> Down, IReadOnlyList<Topi
             );
         if (Leaderless.Count > 0)
         {
-            string others = Leaderless.Count > NamedPartitions ? $" and {Leaderless.Count - NamedPartitions} more" : "";
+            string names = Phrases.List(Leaderless.Select(static each => $"{each}"));
             sentences.Add(
-                $"Without a leader nothing can be copied from {string.Join(", ", Leaderless.Take(NamedPartitions))}{others}. Start the brokers that have the records, "
+                $"Without a leader nothing can be copied from {names}. Start the brokers that have the records, "
                     + $"or cancel these moves: moldau topic move {Leaderless[0].Topic} -p {Leaderless[0].Partition} --cancel"
             );
         }

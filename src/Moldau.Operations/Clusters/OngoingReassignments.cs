@@ -54,11 +54,5 @@ internal static class OngoingReassignments
 
     /// <summary>Returns the partitions without a leader. Nothing can be copied from them.</summary>
     public static HashSet<TopicPartition> LeaderlessOf(IEnumerable<TopicMetadata> topics) =>
-        [
-            .. topics.SelectMany(static topic =>
-                topic
-                    .Partitions.Where(static partition => partition.LeaderId < 0)
-                    .Select(partition => new TopicPartition(topic.Name, partition.Number))
-            ),
-        ];
+        [.. DescribedTopic.PartitionsOf(topics).Where(static each => each.State.LeaderId < 0).Select(static each => each.Id)];
 }

@@ -177,7 +177,7 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
 
     private async Task<ConfigEntry[]> LimitsOfAsync(BrokerEndpoint broker) =>
         [
-            .. from entry in await session.Admin.Configs.DescribeAsync(Resource(broker), cancellation: session.Cancellation)
+            .. from entry in await BrokerSettings.EntriesAsync(session, broker.Id)
             where entry is { Name: LeaderRate or FollowerRate, Source: ConfigSource.DynamicBroker }
             select entry,
         ];

@@ -106,10 +106,7 @@ internal static class SettingComparison
     {
         try
         {
-            IReadOnlyList<ConfigEntry> entries = await session.Admin.Configs.DescribeAsync(
-                new ConfigResource(ConfigResourceType.Broker, $"{broker}"),
-                cancellation: session.Cancellation
-            );
+            IReadOnlyList<ConfigEntry> entries = await BrokerSettings.EntriesAsync(session, broker);
             Dictionary<string, string> values = entries
                 .Where(static entry => entry.Value is not (null or "" or "false") && Array.Exists(Needs, need => need.Key == entry.Name))
                 .ToDictionary(static entry => entry.Name, static _ => SettingsReport.Present);

@@ -16,8 +16,8 @@ internal static class BundledState
     public static JsonObject Cluster(ClusterStatus status)
     {
         JsonObject cluster = StatusTables.ToJson(status);
-        cluster["directories"] = Array(
-            from broker in status.View.Directories
+        cluster["directories"] = new JsonArray([
+            .. from broker in status.View.Directories
             from directory in broker.Value
             select new JsonObject
             {
@@ -26,37 +26,31 @@ internal static class BundledState
                 ["error"] = directory.Error.KafkaName(),
                 ["totalBytes"] = directory.TotalBytes,
                 ["usableBytes"] = directory.UsableBytes,
-            }
-        );
+            },
+        ]);
         return cluster;
     }
 
     public static JsonArray Partitions(Evidence evidence) =>
-        Array(evidence.View.Partitions.Select(each => Partition(evidence, each.Id, each.State)));
+        JsonArrays.Of(evidence.View.Partitions, each => Partition(evidence, each.Id, each.State));
 
-    public static JsonArray Groups(Evidence evidence) =>
-        Array(
-            evidence.Groups.Select(static group => new JsonObject
-            {
-                ["id"] = group.Id,
-                ["type"] = group.Latest.Type,
-                ["state"] = group.Latest.State,
-                ["coordinator"] = group.Latest.Coordinator,
-                ["members"] = Array(group.Latest.Members.Select(Member)),
-                ["partitions"] = Array(group.Positions.Select(Position)),
-            })
-        );
+    public static JsonArray Groups(Evidence evidence) => JsonArrays.Of(evidence.Groups, static group => new JsonObject
+        {
+            ["id"] = group.Id,
+            ["type"] = group.Latest.Type,
+            ["state"] = group.Latest.State,
+            ["coordinator"] = group.Latest.Coordinator,
+            ["members"] = JsonArrays.Of(group.Latest.Members, Member),
+            ["partitions"] = JsonArrays.Of(group.Positions, Position),
+        });
 
-    public static JsonArray Transactions(Evidence evidence) =>
-        Array(
-            evidence.Transactions.Select(static each => new JsonObject
-            {
-                ["id"] = each.Id,
-                ["producerId"] = each.ProducerId,
-                ["since"] = Numbers.Time(each.SinceMs),
-                ["partitions"] = Names(each.Partitions),
-            })
-        );
+    public static JsonArray Transactions(Evidence evidence) => JsonArrays.Of(evidence.Transactions, static each => new JsonObject
+        {
+            ["id"] = each.Id,
+            ["producerId"] = each.ProducerId,
+            ["since"] = Numbers.Time(each.SinceMs),
+            ["partitions"] = Names(each.Partitions),
+        });
 
     private static JsonObject Partition(Evidence evidence, TopicPartition id, PartitionMetadata state)
     {
@@ -98,6 +92,4 @@ internal static class BundledState
         };
 
     private static JsonArray Names(IEnumerable<TopicPartition> partitions) => JsonArrays.Of(partitions.Select(static each => $"{each}"));
-
-    private static JsonArray Array(IEnumerable<JsonObject> items) => new([.. items]);
 }

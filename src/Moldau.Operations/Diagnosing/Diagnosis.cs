@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing;
 
@@ -97,12 +98,10 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
             ["subjectType"] = JsonNamingPolicy.CamelCase.ConvertName($"{finding.Subject.Kind}"),
             ["subject"] = finding.Subject.Name,
             ["message"] = finding.Text,
-            ["remedies"] = new JsonArray([
-                .. finding.Remedies.Select(static remedy => new JsonObject
-                {
-                    ["text"] = remedy.Text,
-                    ["command"] = remedy.Command?.ToString(),
-                }),
-            ]),
+            ["remedies"] = JsonArrays.Of(finding.Remedies, static remedy => new JsonObject
+            {
+                ["text"] = remedy.Text,
+                ["command"] = remedy.Command?.ToString(),
+            }),
         };
 }

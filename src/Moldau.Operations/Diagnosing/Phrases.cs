@@ -9,6 +9,7 @@ namespace Moldau.Operations.Diagnosing;
 /// <summary>Builds the parts of sentences that several rules need.</summary>
 internal static class Phrases
 {
+    // A longer list would hide the rest of the message.
     private const int NamesMax = 5;
 
     /// <summary>Returns the first names, and the number of the others.</summary>

@@ -13,8 +13,6 @@ namespace Moldau.Operations.Diagnosing;
 /// <param name="Settings">The settings of the topics whose replicas change, as far as the user may see them.</param>
 internal sealed record PlanReview(ClusterView View, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> Settings)
 {
-    private const int TopicsPerRequest = 500;
-
     // A volume that is nearly full already is named if it loses this part of its size.
     private const int GrowthDivisor = 100;
 
@@ -22,17 +20,8 @@ internal sealed record PlanReview(ClusterView View, IReadOnlyDictionary<string, 
     public IReadOnlyList<ConfigChange> Changes { get; init; } = [];
 
     /// <summary>Reads what the rules need to judge moves.</summary>
-    public static async Task<PlanReview> ReadAsync(IClusterAccess cluster, ClusterView view, IEnumerable<PlannedMove> moves)
-    {
-        Dictionary<string, IReadOnlyList<ConfigEntry>> settings = new(StringComparer.Ordinal);
-        foreach (string[] topics in TopicsOf(moves).Chunk(TopicsPerRequest))
-        {
-            foreach (var topic in await cluster.Admin.Configs.DescribeTopicsAsync(topics, TopicKeys.All, cluster.Cancellation))
-                settings[topic.Key] = topic.Value;
-        }
-
-        return new PlanReview(view, settings);
-    }
+    public static async Task<PlanReview> ReadAsync(IClusterAccess cluster, ClusterView view, IEnumerable<PlannedMove> moves) =>
+        new(view, await DescribedTopic.ConfigsAsync(cluster, TopicsOf(moves), TopicKeys.All));
 
     /// <summary>Returns the findings that moves add or make worse, the most urgent first. Pure.</summary>
     public IReadOnlyList<Finding> FindingsOf(IReadOnlyList<PlannedMove> moves)

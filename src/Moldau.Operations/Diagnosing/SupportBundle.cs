@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Insight;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Insight;
@@ -38,11 +39,8 @@ internal static partial class SupportBundle
         };
         foreach (int broker in probe.Reached.Brokers.Select(static each => each.Id))
         {
-            var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
             if (
-                await probe.TryAsync($"the configuration of broker {broker}", () =>
-                    cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)
-                ) is
+                await probe.TryAsync($"the configuration of broker {broker}", () => BrokerSettings.EntriesAsync(cluster, broker)) is
                 { } entries
             )
                 files[$"broker-{broker}/configuration.json"] = Text(Settings(entries));

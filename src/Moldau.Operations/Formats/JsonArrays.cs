@@ -5,19 +5,9 @@ namespace Moldau.Operations.Formats;
 /// <summary>Creates JSON arrays without reflection.</summary>
 internal static class JsonArrays
 {
-    public static JsonArray Of(IEnumerable<int> numbers)
-    {
-        var array = new JsonArray();
-        foreach (int number in numbers)
-            array.Add((JsonNode)number);
-        return array;
-    }
+    public static JsonArray Of(IEnumerable<int> numbers) => Of(numbers, static number => number);
 
-    public static JsonArray Of(IEnumerable<string> texts)
-    {
-        var array = new JsonArray();
-        foreach (string text in texts)
-            array.Add((JsonNode?)text);
-        return array;
-    }
+    public static JsonArray Of(IEnumerable<string> texts) => Of(texts, static text => text);
+
+    public static JsonArray Of<T>(IEnumerable<T> items, Func<T, JsonNode?> convert) => new([.. items.Select(convert)]);
 }

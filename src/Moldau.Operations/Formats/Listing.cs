@@ -29,19 +29,8 @@ internal sealed class Listing(params Column[] columns)
     }
 
     /// <summary>Returns the rows as an array of objects.</summary>
-    public JsonArray ToJson()
-    {
-        var array = new JsonArray();
-        foreach (JsonNode?[] row in rows)
-        {
-            var item = new JsonObject();
-            for (int i = 0; i < columns.Length; i++)
-                item.Add(columns[i].Name, row[i]);
-            array.Add((JsonNode)item);
-        }
-
-        return array;
-    }
+    public JsonArray ToJson() =>
+        JsonArrays.Of(rows, row => new JsonObject(columns.Zip(row, static (column, cell) => KeyValuePair.Create(column.Name, cell))));
 
     private static string Text(JsonNode? cell) =>
         cell switch

@@ -1,7 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Operations.Groups;
 
@@ -15,7 +14,7 @@ internal static class DescribedGroup
         GroupDescription group = await session.Admin.Groups.DescribeAsync(name, session.Cancellation);
         return group.Error is ErrorCode.None or ErrorCode.GroupIdNotFound
             ? group
-            : throw new KafkaException(group.Error, $"group '{name}': {AccessErrors.Explain(group.Error, ApiKey.DescribeGroups)}");
+            : throw KafkaException.Of(group.Error, $"group '{name}'", ApiKey.DescribeGroups);
     }
 
     /// <summary>Returns whether there is no such group. It may have committed offsets nevertheless.</summary>

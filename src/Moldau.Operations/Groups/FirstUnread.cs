@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Groups;
@@ -79,8 +80,7 @@ internal sealed class FirstUnread
                 .Select(NextOf)
                 .Distinct()
                 .Where(place => ends[place.Partition] - place.Offset is > 0 and var distance && distance <= distanceMax)
-                .OrderBy(static place => place.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static place => place.Partition.Partition)
+                .OrderBy(static place => place.Partition, TopicOrder.Partitions)
                 .ThenBy(static place => place.Offset),
         ]);
         long now = session.Time.GetUtcNow().ToUnixTimeMilliseconds();

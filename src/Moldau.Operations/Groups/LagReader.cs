@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Groups;
@@ -39,12 +40,7 @@ internal static class LagReader
                 found[partition] = (found.GetValueOrDefault(partition) ?? At(partition, -1)) with { Owner = member };
         }
 
-        return
-        [
-            .. found
-                .Values.OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => each.Partition.Partition),
-        ];
+        return [.. found.Values.OrderBy(static each => each.Partition, TopicOrder.Partitions)];
 
         GroupPartition At(TopicPartition partition, long offset) => new(group.Id, partition, offset >= 0 ? offset : null, null);
     }

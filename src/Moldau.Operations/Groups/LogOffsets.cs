@@ -3,7 +3,6 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Operations.Groups;
 
@@ -93,9 +92,6 @@ internal static class LogOffsets
             static each =>
                 each.Error == ErrorCode.None
                     ? each.Offset
-                    : throw new KafkaException(
-                        each.Error,
-                        $"offset of {each.Partition}: {AccessErrors.Explain(each.Error, ApiKey.ListOffsets)}"
-                    )
+                    : throw KafkaException.Of(each.Error, $"offset of {each.Partition}", ApiKey.ListOffsets)
         );
 }

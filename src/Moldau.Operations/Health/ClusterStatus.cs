@@ -21,7 +21,6 @@ internal sealed record ClusterStatus(
     IReadOnlyList<string> Faults
 )
 {
-    private const int TopicsPerRequest = 500;
     private static readonly TimeSpan SecondLookPause = TimeSpan.FromSeconds(1);
 
     /// <summary>Gets <see cref="Faults"/>, demotions, and the settings that brokers lack. Empty if the cluster is healthy.</summary>
@@ -107,15 +106,15 @@ internal sealed record ClusterStatus(
             controller.Admin.Replicas.ListReassignmentsAsync
         );
         BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
-        var view = new ClusterView(cluster, topics, brokers.Directories, new Dictionary<TopicPartition, PartitionReassignment>())
-        {
-            Refusals = brokers.Refusals,
-            Hidden = brokers.Directories.Count == 0 ? null : await Visibility.OfTopicsAsync(session, brokers.HiddenTopics),
-            Reports = brokers.Reports,
-            Differences = await SettingComparison.ReadAsync(session, brokers),
-            Delays = brokers.Delays,
-        };
-        view = await ConfirmMissingLogsAsync(session, view);
+        KafkaException? hidden = brokers.Directories.Count == 0 ? null : await Visibility.OfTopicsAsync(session, brokers.HiddenTopics);
+        ClusterView view = await ClusterView.OfAsync(
+            session,
+            cluster,
+            topics,
+            new Dictionary<TopicPartition, PartitionReassignment>(),
+            brokers
+        );
+        view = await ConfirmMissingLogsAsync(session, view with { Hidden = hidden });
         Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);
         IReadOnlyDictionary<int, long> lags = await FollowerLags.ReadAsync(session, view);
         view = view with { Moving = ((await moving).Found ?? []).ToDictionary(static move => move.Partition) };
@@ -177,28 +176,14 @@ internal sealed record ClusterStatus(
     {
         const string Key = "min.insync.replicas";
         Dictionary<string, int> found = new(StringComparer.Ordinal);
-        foreach (
-            string[] topics in view
-                .Partitions.Where(static partition => partition.State.Isr.Count < partition.State.Replicas.Count)
-                .Select(static partition => partition.Id.Topic)
-                .Distinct()
-                .Chunk(TopicsPerRequest)
-        )
+        IEnumerable<string> topics = view
+            .Partitions.Where(static partition => partition.State.Isr.Count < partition.State.Replicas.Count)
+            .Select(static partition => partition.Id.Topic)
+            .Distinct();
+        foreach ((string topic, IReadOnlyList<ConfigEntry> entries) in await DescribedTopic.ConfigsAsync(session, topics, [Key]))
         {
-            foreach (
-                (string topic, IReadOnlyList<ConfigEntry> entries) in await session.Admin.Configs.DescribeTopicsAsync(
-                    topics,
-                    [Key],
-                    session.Cancellation
-                )
-            )
-            {
-                if (
-                    entries.FirstOrDefault(static entry => entry.Name == Key) is { Value: { } value }
-                    && int.TryParse(value, out int minimum)
-                )
-                    found[topic] = minimum;
-            }
+            if (int.TryParse(entries.FirstOrDefault(static entry => entry.Name == Key)?.Value, out int minimum))
+                found[topic] = minimum;
         }
 
         return found;

@@ -40,8 +40,7 @@ internal sealed record PartitionStatus(TopicPartition Partition, PartitionMetada
                 .Where(static partition => partition.Health != PartitionHealth.Healthy)
                 .OrderBy(static partition => TopicOrder.IsInternal(partition.Partition.Topic))
                 .ThenByDescending(static partition => partition.Health)
-                .ThenBy(static partition => partition.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static partition => partition.Partition.Partition),
+                .ThenBy(static partition => partition.Partition, TopicOrder.Partitions),
         ];
     }
 

@@ -10,6 +10,20 @@ internal static class ClientTables
     /// <summary>Number of topics in the row of a client.</summary>
     private const int TopicsInRow = 3;
 
+    /// <summary>Returns the library of a client with its version.</summary>
+    public static string SoftwareOf(ClientIdentity who) => who.Software == who.Version ? who.Software : $"{who.Software} {who.Version}";
+
+    /// <summary>Returns the clients that a list shows. Those that have just left count, so that short connections are seen too.</summary>
+    /// <param name="clients">The clients.</param>
+    /// <param name="user">Their user; null for any.</param>
+    /// <param name="topic">A topic that they have written or read; null for any.</param>
+    /// <param name="showsAll">Whether to include nodes, and clients that have left earlier.</param>
+    public static IEnumerable<ClientActivity> Select(IEnumerable<ClientActivity> clients, string? user, string? topic, bool showsAll) =>
+        clients
+            .Where(client => showsAll || (!client.IsNode && (client.Connections > 0 || client.RequestsPerSecond.Requests > 0)))
+            .Where(client => user is null || client.Identity.User == user)
+            .Where(client => topic is null || client.Topics.Any(each => each.Topic == topic));
+
     /// <summary>Returns a row for each client: who it is, and its most important numbers.</summary>
     public static Listing Overview(IEnumerable<ClientActivity> clients)
     {
@@ -33,7 +47,7 @@ internal static class ClientTables
                 who.User,
                 who.ClientId,
                 who.Address,
-                who.Software == who.Version ? who.Software : $"{who.Software} {who.Version}",
+                SoftwareOf(who),
                 client.Connections,
                 Rate(client.RequestsPerSecond.Requests),
                 Whole(client.RecordsPerSecond.BytesIn),

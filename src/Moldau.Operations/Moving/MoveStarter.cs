@@ -22,13 +22,11 @@ internal static class MoveStarter
     {
         (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
             await OngoingReassignments.ReadAsync(session, [.. moves.Select(static move => move.Partition.Topic).Distinct()]);
-        Dictionary<TopicPartition, IReadOnlyList<int>> replicas = topics
-            .SelectMany(static topic =>
-                topic.Partitions.Select(partition => (Id: new TopicPartition(topic.Name, partition.Number), partition.Replicas))
-            )
+        Dictionary<TopicPartition, IReadOnlyList<int>> replicas = DescribedTopic
+            .PartitionsOf(topics)
             .ToDictionary(
                 static partition => partition.Id,
-                partition => OngoingReassignments.Remaining(partition.Replicas, moving.GetValueOrDefault(partition.Id))
+                partition => OngoingReassignments.Remaining(partition.State.Replicas, moving.GetValueOrDefault(partition.Id))
             );
         List<PartitionResult> refused = [];
         Dictionary<TopicPartition, IReadOnlyList<int>?> targets = TargetsOf(

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Insight;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -120,15 +121,7 @@ internal static class Visibility
                 {
                     // Alone, a topic that was left out gets its error.
                     all[topic] = found.GetValueOrDefault(topic)
-                        ??
-                        [
-                            .. (
-                                await cluster.Admin.Configs.DescribeAsync(
-                                    new ConfigResource(ConfigResourceType.Topic, topic),
-                                    cancellation: cluster.Cancellation
-                                )
-                            ).Where(entry => keys.Contains(entry.Name)),
-                        ];
+                        ?? [.. (await DescribedTopic.ConfigsAsync(cluster, topic)).Where(entry => keys.Contains(entry.Name))];
                 }
                 catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
                 {

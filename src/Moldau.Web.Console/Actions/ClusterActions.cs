@@ -36,9 +36,7 @@ internal static class ClusterActions
     /// <summary>Aborts the open transaction of a transactional id, and fences its producer.</summary>
     public static async Task<string> TerminateAsync(PageRequest form)
     {
-        string id = form.Required("id");
-        if (form["confirmed"] != id)
-            throw new PageException(400, $"Type the transactional id, {id}, to abort its transaction.");
+        string id = form.Confirmed("id", "the transactional id", "abort its transaction");
         // The request itself would create an id that does not exist, and fence a producer between two transactions.
         TransactionDescription found = await form.Cluster.Admin.Transactions.DescribeAsync(id, form.Cluster.Cancellation);
         if (found.State != "Ongoing")

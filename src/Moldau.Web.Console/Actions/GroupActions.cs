@@ -27,9 +27,7 @@ internal static class GroupActions
 
     public static async Task<string> DeleteAsync(PageRequest form)
     {
-        string group = form.Required("id");
-        if (form["confirmed"] != group)
-            throw new PageException(400, $"Type the name of the group, {group}, to delete it with its offsets.");
+        string group = form.Confirmed("id", "the name of the group", "delete it with its offsets");
         (await form.Cluster.Admin.Groups.DeleteAsync(group, form.Cluster.Cancellation)).ThrowIfFailed();
         return "groups";
     }

@@ -31,9 +31,7 @@ internal static class SchemaActions
     /// <summary>Deletes a version or a subject softly, so that their records can still be read.</summary>
     public static async Task<string> DeleteAsync(PageRequest form)
     {
-        string subject = form.Required("subject");
-        if (form["confirmed"] != subject)
-            throw new PageException(400, $"Type the name of the subject, {subject}, to delete from it.");
+        string subject = form.Confirmed("subject", "the name of the subject", "delete from it");
         using RegistryApi registry = form.Schemas.OpenToChange(form.Cluster.Timeout);
         await registry.DeleteAsync(subject, form.Number("version") is { } version ? $"{version}" : null, isPermanent: false);
         return $"schemas?q={Uri.EscapeDataString(subject)}";

@@ -58,9 +58,7 @@ internal static class TopicActions
 
     public static async Task<string> DeleteAsync(PageRequest form)
     {
-        string topic = form.Required("topic");
-        if (form["confirmed"] != topic)
-            throw new PageException(400, $"Type the name of the topic, {topic}, to delete it with all its records.");
+        string topic = form.Confirmed("topic", "the name of the topic", "delete it with all its records");
         await form.CheckAsync(check => TopicCheck.BeforeDeletionAsync(check, [topic]));
         (await form.Cluster.Admin.Topics.DeleteAsync([topic], form.Cluster.Cancellation))[0].ThrowIfFailed();
         return "topics";

@@ -29,9 +29,7 @@ internal static class UserActions
     /// <summary>Deletes a user with his permissions and quotas. The next user of this name would get them.</summary>
     public static async Task<string> DeleteAsync(PageRequest form)
     {
-        string name = form.Required("user");
-        if (form["confirmed"] != name)
-            throw new PageException(400, $"Type the name of the user, {name}, to delete it with its ACLs.");
+        string name = form.Confirmed("user", "the name of the user", "delete it with its ACLs");
         UserRemnants left = await UserRemnants.FindToDeleteAsync(form.Cluster, name);
         await form.CheckAsync(check => LiveClients.WarnOfDeletedUsersAsync(check, [name]));
         foreach (ScramUser user in await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation))

@@ -1,3 +1,4 @@
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 
 namespace Moldau.Web.Markup;
@@ -46,7 +47,7 @@ internal readonly record struct Cell(string Text, double? Number = null)
 
     /// <summary>Returns a cell with the first items of a list, and the number of the others.</summary>
     public static Cell List<T>(IReadOnlyCollection<T> items, int named) =>
-        Of(string.Join(", ", items.Take(named)) + (items.Count > named ? $" and {items.Count - named} more" : "")) with
+        Of(Phrases.List(items.Select(static item => $"{item}"), named)) with
         {
             IsLong = true,
         };
@@ -64,7 +65,7 @@ internal readonly record struct Cell(string Text, double? Number = null)
     public static Cell Seconds(long? seconds) => new(Numbers.Duration(seconds), seconds);
 
     /// <summary>Returns a cell with an amount per second.</summary>
-    public static Cell Rate(double? rate) => new(rate is { } known ? Chart.TextOf(known) : None, rate);
+    public static Cell Rate(double? rate) => new(rate is { } known ? Phrases.Rate(known) : None, rate);
 
     /// <summary>Returns a cell with a link to a topic.</summary>
     public static Cell Topic(string name) => new(name) { Link = $"topic?name={Uri.EscapeDataString(name)}" };

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Web.Visitors;
 
@@ -29,14 +30,12 @@ internal sealed class Chart(Html html, DateTimeOffset now)
 
     private long BeginMs => EndMs - minutes * 60_000L;
 
-    /// <summary>Returns a number with a decimal place if it is small.</summary>
-    public static string TextOf(double value) => value.ToString(value < 10 ? "0.#" : "N0", CultureInfo.InvariantCulture);
-
     /// <summary>Writes a chart of amounts.</summary>
     /// <param name="title">The title.</param>
     /// <param name="samples">The samples, the latest last.</param>
     /// <param name="card">The value in the page's card of the same name, which is newer than the samples; null if it has none.</param>
-    public void WriteCounts(string title, IReadOnlyList<Sample> samples, Cell? card = null) => Write(title, samples, card, TextOf, RoundUp);
+    public void WriteCounts(string title, IReadOnlyList<Sample> samples, Cell? card = null) =>
+        Write(title, samples, card, Phrases.Rate, RoundUp);
 
     /// <summary>Writes a chart of sizes.</summary>
     /// <inheritdoc cref="WriteCounts"/>

@@ -1,4 +1,5 @@
 using Moldau.Insight;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Insight;
 using Moldau.Web.Markup;
@@ -35,16 +36,13 @@ internal static class ClientPage
         PageFrame.End(html);
     }
 
-    /// <summary>Returns the library of a client with its version.</summary>
-    public static string SoftwareOf(ClientIdentity who) => who.Software == who.Version ? who.Software : $"{who.Software} {who.Version}";
-
     private static void Write(Html html, ClientActivity client)
     {
         ClientIdentity who = client.Identity;
         string connections = client.Connections > 0 ? Numbers.Of(client.Connections) : $"none since {Numbers.Time(client.LastMs)} UTC";
         html.Write(
             $"""
-            <h2>User {who.User} at {who.Address}</h2><dl><dt>Software</dt><dd>{SoftwareOf(
+            <h2>User {who.User} at {who.Address}</h2><dl><dt>Software</dt><dd>{ClientTables.SoftwareOf(
                 who
             )}</dd><dt>Connections</dt><dd>{connections}</dd>
             <dt>Brokers</dt><dd>{string.Join(", ", client.Nodes)}</dd><dt>Counted since</dt><dd>{Numbers.Time(client.FirstMs)} UTC</dd>
@@ -52,7 +50,7 @@ internal static class ClientPage
         );
         if (client.RecordsPerProduceRequest is { } records && client.Compression.Count > 0)
             html.Write(
-                $"<dt>Records per request</dt><dd>{Chart.TextOf(records)}</dd><dt>Compression</dt>"
+                $"<dt>Records per request</dt><dd>{Phrases.Rate(records)}</dd><dt>Compression</dt>"
                     + $"<dd>{string.Join(", ", client.Compression)}</dd>"
             );
         if (client.TransactionalIds.Count > 0)

@@ -28,9 +28,12 @@ internal static class ClientsPage
         string user = page["user"],
             topic = page["topic"];
         bool showsAll = page["all"].Length > 0;
-        IEnumerable<ClientActivity> wanted = all.Where(client => showsAll || IsActive(client))
-            .Where(client => user.Length == 0 || client.Identity.User == user)
-            .Where(client => topic.Length == 0 || client.Topics.Any(each => each.Topic == topic));
+        IEnumerable<ClientActivity> wanted = ClientTables.Select(
+            all,
+            user.Length > 0 ? user : null,
+            topic.Length > 0 ? topic : null,
+            showsAll
+        );
         ClientActivity[] clients = list.Select(wanted, static client => client.Identity.ClientId);
         html.Write($"<form action=\"clients\">");
         list.WriteField(html, "Client id", "shop-*");
@@ -47,10 +50,6 @@ internal static class ClientsPage
             $"<p class=\"hint\">Rates are those of the last 30 to 60 seconds. Errors and throttling are counted since the client came.</p>"
         );
     }
-
-    // One that has just left counts, so that short connections are seen too.
-    private static bool IsActive(ClientActivity client) =>
-        !client.IsNode && (client.Connections > 0 || client.RequestsPerSecond.Requests > 0);
 
     private static Table TableOf(ClientActivity[] clients)
     {
@@ -85,7 +84,7 @@ internal static class ClientsPage
             Cell.Client(client.Identity.ClientId),
             Cell.Of(client.Identity.User),
             Cell.Of(client.Identity.Address),
-            Cell.Of(ClientPage.SoftwareOf(client.Identity)),
+            Cell.Of(ClientTables.SoftwareOf(client.Identity)),
             Cell.Count(client.Connections),
             Cell.Rate(client.RequestsPerSecond.Requests),
             Cell.Bytes((long)client.RecordsPerSecond.BytesIn),

@@ -22,12 +22,8 @@ internal static class OffsetsPage
             .ToDictionary(static each => each.Partition, static each => each.Offset);
         if (before.Count == 0)
             throw new PageException(404, $"Group '{group}' has no offsets{(topic.Length == 0 ? "" : $" for topic '{topic}'")}.");
-        CommittedOffset[] after =
-        [
-            .. (await LogOffsets.OfAsync(page.Cluster, "To", before.Keys, position))
-                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => each.Partition.Partition),
-        ];
+        List<CommittedOffset> found = await LogOffsets.OfAsync(page.Cluster, "To", before.Keys, position);
+        CommittedOffset[] after = [.. found.OrderBy(static each => each.Partition, TopicOrder.Partitions)];
         var listing = new Listing(
             new("Topic", "topic"),
             new("Partition", "partition", true),

@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -55,12 +56,8 @@ internal static class ReassignmentsPage
         await using KafkaClient client = cluster.CreateClient();
         try
         {
-            return
-            [
-                .. (await client.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation))
-                    .OrderBy(static move => move.Partition.Topic, StringComparer.Ordinal)
-                    .ThenBy(static move => move.Partition.Partition),
-            ];
+            IReadOnlyList<PartitionReassignment> moves = await client.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation);
+            return [.. moves.OrderBy(static move => move.Partition, TopicOrder.Partitions)];
         }
         catch (KafkaException e) when (!AccessErrors.IsRefusal(e.Code))
         {

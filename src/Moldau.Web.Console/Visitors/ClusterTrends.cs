@@ -130,11 +130,9 @@ internal sealed class ClusterTrends(IScheduler scheduler)
             where partition.LeaderId >= 0
             select new TopicPartition(topic.Name, partition.Number),
         ];
-        Dictionary<TopicPartition, long> ends = (
+        Dictionary<TopicPartition, long> ends = LogOffsets.Found(
             await cluster.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, cancellation: cluster.Cancellation)
-        )
-            .Where(static end => end.Error == ErrorCode.None)
-            .ToDictionary(static end => end.Partition, static end => end.Offset);
+        );
         long now = scheduler.Time.GetTimestamp();
         if (last is { } before)
         {

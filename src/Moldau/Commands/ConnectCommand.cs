@@ -19,7 +19,6 @@ internal static class ConnectCommand
     {
         Description = "Set a property; overrides the file and the variables. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<LogLevel> Level = LogLevelOption.Create(LogLevel.Information);

@@ -46,14 +46,12 @@ internal static class DevCommand
     {
         Description = "Set a configuration key of all nodes. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<string[]> Files = new("--file", "-f")
     {
         Description = "A file or folder of 'moldau apply', whose topics and other resources the cluster gets. Repeatable.",
         HelpName = "PATH",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<LogLevel> Level = LogLevelOption.Create(LogLevel.Warning);

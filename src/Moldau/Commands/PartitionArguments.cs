@@ -1,8 +1,9 @@
+using System.CommandLine;
 using System.Globalization;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Commands;
 
@@ -10,6 +11,13 @@ namespace Moldau.Commands;
 internal static class PartitionArguments
 {
     public const string Syntax = "TOPIC[:N,N]";
+
+    /// <summary>The option that selects partitions of the topics that a command names.</summary>
+    public static readonly Option<int[]> Numbers = new("--partition", "-p")
+    {
+        Description = "Only this partition; repeatable.",
+        HelpName = "N",
+    };
 
     /// <summary>Returns the selected partitions. A topic without partition numbers selects all of its partitions.</summary>
     /// <exception cref="UsageException">An argument is malformed.</exception>
@@ -21,9 +29,7 @@ internal static class PartitionArguments
         {
             int colon = text.LastIndexOf(':');
             string topic = colon < 0 ? text : text[..colon];
-            TopicMetadata found = (await session.Admin.Topics.DescribeAsync([topic], session.Cancellation))[0];
-            if (found.Error != ErrorCode.None)
-                throw new Client.KafkaException(found.Error, $"topic '{topic}': {AccessErrors.Explain(found.Error, ApiKey.Metadata)}");
+            TopicMetadata found = await DescribedTopic.FindAsync(session, topic);
             IEnumerable<int> numbers =
                 colon < 0
                     ? found.Partitions.Select(static partition => partition.Number)

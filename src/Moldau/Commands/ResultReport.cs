@@ -14,6 +14,15 @@ internal sealed class ResultReport(bool json, string verb)
     private readonly Listing listing = new(new("Name", "name"), new("Error", "error"), new("Message", "message"));
     private bool hasFailed;
 
+    /// <summary>Reports items that have all succeeded, and returns the exit code.</summary>
+    public static int Succeeded(bool json, string verb, params IEnumerable<string> names)
+    {
+        var report = new ResultReport(json, verb);
+        foreach (string name in names)
+            report.Add(name, ErrorCode.None, null);
+        return report.Complete();
+    }
+
     public void Add(string name, ErrorCode error, string? message)
     {
         hasFailed |= error != ErrorCode.None;

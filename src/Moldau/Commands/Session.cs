@@ -76,10 +76,12 @@ internal sealed class Session : IClusterAccess, IAsyncDisposable
     public ChangeCheck Check => new(this, Terminal.Warning, static text => Console.Error.WriteLine(Terminal.Printable(text)));
 
     /// <summary>Adds the shared options to a command and its subcommands.</summary>
-    public static T AddOptions<T>(T command)
+    /// <param name="command">The command.</param>
+    /// <param name="address">The option that names another server than a broker; null for <c>--bootstrap</c>.</param>
+    public static T AddOptions<T>(T command, Option? address = null)
         where T : Command
     {
-        command.Add(ConnectionOptions.Bootstrap);
+        command.Add(address ?? ConnectionOptions.Bootstrap);
         command.Add(JsonOption);
         command.Add(TimeoutOption);
         command.Add(ConnectionOptions.CommandConfig);

@@ -43,7 +43,6 @@ internal static class StartCommand
             "Write topics as Iceberg tables under this warehouse location, a directory or object storage URL; "
             + "overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
         HelpName = "LOCATION",
-        DefaultValueFactory = _ => [],
     };
 
     private static readonly Option<string?> Listen = new("--listen")
@@ -93,14 +92,12 @@ internal static class StartCommand
     {
         Description = "Set a configuration key; overrides the file. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = _ => [],
     };
 
     private static readonly Option<string[]> Default = new("--default")
     {
         Description = "Set a configuration key that nothing else sets. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = _ => [],
     };
 
     private static readonly Option<bool> KafkaEnv = new("--kafka-env")

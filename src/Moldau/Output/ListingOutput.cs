@@ -18,6 +18,15 @@ internal static class ListingOutput
             listing.WriteText();
     }
 
+    /// <summary>Writes the rows, or a sentence to standard error in place of an empty table. JSON has an empty array.</summary>
+    public static void Write(this Listing listing, bool json, string ifEmpty)
+    {
+        if (listing.Count == 0 && !json)
+            Console.Error.WriteLine(ifEmpty);
+        else
+            listing.Write(json);
+    }
+
     /// <summary>Writes the rows as a table or as tab-separated lines. Tabs and line breaks in cells, as in records, are kept.</summary>
     public static void WriteText(this Listing listing) => WriteCells(listing, Terminal.Printable);
 

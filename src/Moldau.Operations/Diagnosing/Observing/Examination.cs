@@ -128,8 +128,7 @@ internal static class Examination
         {
             try
             {
-                var resource = new ConfigResource(ConfigResourceType.Broker, $"{broker}");
-                return [new(broker, await probe.Cluster.Admin.Configs.DescribeAsync(resource, cancellation: probe.Cluster.Cancellation))];
+                return [new(broker, await BrokerSettings.EntriesAsync(probe.Cluster, broker))];
             }
             catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
             {

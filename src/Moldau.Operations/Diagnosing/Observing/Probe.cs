@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Groups;
 using Moldau.Operations.Health;
 using Moldau.Protocol;
 
@@ -201,8 +202,6 @@ internal sealed class Probe
                 usable.Remove(failed.Partition);
         }
 
-        return found
-            .Where(static each => each.Error == ErrorCode.None)
-            .ToDictionary(static each => each.Partition, static each => each.Offset);
+        return LogOffsets.Found(found);
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Commands.Topics;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 
@@ -45,22 +46,16 @@ internal static class BenchOptions
         HelpName = "N",
         DefaultValueFactory = static _ => 6,
     };
-    public static readonly Option<short?> Replication = new("--replication-factor", "-r")
-    {
-        Description = "The number of replicas of each partition. Default: default.replication.factor of the broker.",
-        HelpName = "N",
-    };
     public static readonly Option<string[]> Configs = new("--config", "-c")
     {
         Description = "Set a configuration key of the topic; repeatable. 'moldau config docs --kind topic' lists the keys.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     /// <summary>Adds the options to a command.</summary>
     public static Command AddTo(Command command)
     {
-        foreach (Option option in (Option[])[Seconds, WarmUp, RecordSize, Payload, Partitions, Replication, Configs])
+        foreach (Option option in (Option[])[Seconds, WarmUp, RecordSize, Payload, Partitions, TopicCreateCommand.Replication, Configs])
             command.Add(option);
         return command;
     }

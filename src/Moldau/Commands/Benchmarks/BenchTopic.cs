@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Commands.Topics;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Output;
@@ -31,7 +32,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         string name =
             $"moldau-bench-{session.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}-{Environment.ProcessId}";
         int partitions = BenchOptions.PartitionsOf(session.Parsed);
-        short replication = session.Parsed.GetValue(BenchOptions.Replication) ?? -1;
+        short replication = session.Parsed.GetValue(TopicCreateCommand.Replication) ?? -1;
         var topic = new NewTopic(name, partitions, replication)
         {
             Configs = KeyValueParser.ParseConfigs(BenchOptions.Configs.Name, session.Parsed.GetValue(BenchOptions.Configs)!),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
@@ -31,11 +32,10 @@ internal sealed record BrokerSelection(int Id, bool IsAbove)
     public static async Task<ILookup<int, TopicPartition>> ReadReplicasAsync(Session session)
     {
         ILookup<int, TopicPartition> replicas = (
-            from topic in await session.Admin.Topics.ListAsync(session.Cancellation)
-            from partition in topic.Partitions
-            from broker in partition.Replicas
-            select (Broker: broker, Partition: new TopicPartition(topic.Name, partition.Number))
-        ).ToLookup(static replica => replica.Broker, static replica => replica.Partition);
+            from partition in DescribedTopic.PartitionsOf(await session.Admin.Topics.ListAsync(session.Cancellation))
+            from broker in partition.State.Replicas
+            select (Broker: broker, partition.Id)
+        ).ToLookup(static replica => replica.Broker, static replica => replica.Id);
         await Visibility.RequireTopicsAsync(session);
         return replicas;
     }

@@ -216,10 +216,9 @@ internal static class ClusterDrainCommand
 
     private static async Task<List<(TopicPartition Id, PartitionMetadata State)>> LedByAsync(Session session, int node) =>
         [
-            .. from topic in await session.Admin.Topics.ListAsync(session.Cancellation)
-            from partition in topic.Partitions
-            where partition.LeaderId == node
-            select (new TopicPartition(topic.Name, partition.Number), partition),
+            .. DescribedTopic
+                .PartitionsOf(await session.Admin.Topics.ListAsync(session.Cancellation))
+                .Where(each => each.State.LeaderId == node),
         ];
 
     private static string Names(IReadOnlyCollection<TopicPartition> partitions) =>

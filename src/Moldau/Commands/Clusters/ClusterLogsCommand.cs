@@ -88,11 +88,7 @@ internal static class ClusterLogsCommand
         );
         foreach ((int broker, LogDirDescription directory) in found)
         {
-            foreach (
-                LogDirReplica replica in directory
-                    .Replicas.OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                    .ThenBy(static each => each.Partition.Partition)
-            )
+            foreach (LogDirReplica replica in directory.Replicas.OrderBy(static each => each.Partition, TopicOrder.Partitions))
                 listing.Add(broker, directory.Path, replica.Partition.Topic, replica.Partition.Partition, replica.Bytes, replica.OffsetLag);
         }
 

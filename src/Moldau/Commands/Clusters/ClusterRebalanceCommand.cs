@@ -91,14 +91,9 @@ internal static class ClusterRebalanceCommand
         IEnumerable<TopicPartition> moving = (await session.Admin.Replicas.ListReassignmentsAsync(session.Cancellation)).Select(
             static move => move.Partition
         );
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "cancelled", "cancel"));
         if (DryRun.IsRequested(session))
-        {
-            foreach (TopicPartition partition in moving)
-                report.Add($"{partition}", ErrorCode.None, null);
-            return report.Complete();
-        }
-
+            return ResultReport.Succeeded(session.Json, "would cancel", moving.Select(static partition => $"{partition}"));
+        var report = new ResultReport(session.Json, "cancelled");
         foreach (PartitionResult result in await MoveExecutor.CancelAsync(session, moving))
         {
             if (result.Error == ErrorCode.NoReassignmentInProgress)

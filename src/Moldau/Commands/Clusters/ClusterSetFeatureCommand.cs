@@ -3,7 +3,6 @@ using System.Globalization;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Clusters;
 
@@ -42,10 +41,7 @@ internal static class ClusterSetFeatureCommand
             .. KeyValueParser.ParseAll("set-feature", session.Parsed.GetValue(Levels)!).Select(pair => Read(pair, move)),
         ];
         await session.Admin.Features.UpdateAsync(updates, dryRun, session.Cancellation);
-        var report = new ResultReport(session.Json, dryRun ? "could set" : "set");
-        foreach (FeatureUpdate update in updates)
-            report.Add(update.Name, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, dryRun ? "could set" : "set", updates.Select(static update => update.Name));
     }
 
     private static FeatureUpdate Read(KeyValuePair<string, string> pair, FeatureMove move) =>

@@ -161,12 +161,7 @@ internal static class ClusterVotersCommand
         );
     }
 
-    private static int Report(Session session, string verb, int node)
-    {
-        var report = new ResultReport(session.Json, verb);
-        report.Add($"voter {node}", ErrorCode.None, null);
-        return report.Complete();
-    }
+    private static int Report(Session session, string verb, int node) => ResultReport.Succeeded(session.Json, verb, $"voter {node}");
 
     // At kraft.version 0 the voters are those in the configuration file of each node.
     private static async Task ThrowIfStaticAsync(Session session)

@@ -67,7 +67,7 @@ internal static class ClusterWaitCommand
         }
 
         if (session.Json)
-            JsonText.Write(new JsonObject { ["obstacles"] = new JsonArray([.. obstacles.Select(static each => (JsonNode)each)]) });
+            JsonText.Write(new JsonObject { ["obstacles"] = JsonArrays.Of(obstacles) });
         if (obstacles.Count == 0)
             return ExitCode.Success;
         Terminal.Error($"gave up waiting: {string.Join("; ", obstacles)}");

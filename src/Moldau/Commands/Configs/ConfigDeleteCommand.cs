@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Configs;
 
@@ -31,9 +30,6 @@ internal static class ConfigDeleteCommand
         ConfigChange[] changes = [.. keys.Select(static key => new ConfigChange(key, ConfigOperation.Delete, null))];
         await new ConfigCheck(session.Check, new TopicReaders(session.Check)).RunAsync(resource, changes);
         await session.Admin.Configs.AlterAsync(resource, changes, DryRun.IsRequested(session), session.Cancellation);
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
-        foreach (string key in keys)
-            report.Add(key, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, DryRun.Verb(session, "deleted", "delete"), keys);
     }
 }

@@ -43,10 +43,7 @@ internal static class ConfigDescribeCommand
             listing.Add(entry.Name, entry.IsSensitive ? (JsonNode)"(hidden)" : entry.Value, NameOf(entry.Source), entry.IsReadOnly);
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("All keys have their default values. Use --all to show them.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "All keys have their default values. Use --all to show them.");
         return ExitCode.Success;
     }
 

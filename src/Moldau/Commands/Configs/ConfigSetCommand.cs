@@ -3,7 +3,6 @@ using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
 using Moldau.Operations.Formats;
 using Moldau.Output;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Configs;
 
@@ -41,9 +40,6 @@ internal static class ConfigSetCommand
         string? warning = await session.Admin.Configs.AlterWithWarningAsync(resource, changes, dryRun, session.Cancellation);
         if (warning is not null)
             Terminal.Warning(warning);
-        var report = new ResultReport(session.Json, dryRun ? "could set" : "set");
-        foreach (string key in values.Keys)
-            report.Add(key, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, dryRun ? "could set" : "set", values.Keys);
     }
 }

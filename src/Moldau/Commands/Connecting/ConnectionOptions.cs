@@ -32,7 +32,6 @@ internal static class ConnectionOptions
         Description = "Set a client property by Kafka's name, for example -X linger.ms=50; repeatable.",
         HelpName = "KEY=VALUE",
         Recursive = true,
-        DefaultValueFactory = static _ => [],
     };
 
     public static readonly Option<string?> Profile = new("--profile")

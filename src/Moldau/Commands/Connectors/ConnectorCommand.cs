@@ -60,10 +60,7 @@ internal static class ConnectorCommand
         );
         foreach (ConnectorStatus connector in await connect.ListAsync(default))
             listing.Add(connector.Name, connector.Type, connector.Worst.State, connector.Tasks.Count, connector.Class);
-        if (listing.Count == 0 && !parsed.GetValue(Session.JsonOption))
-            Console.Error.WriteLine($"{connect.Address} has no connectors.");
-        else
-            listing.Write(parsed.GetValue(Session.JsonOption));
+        listing.Write(parsed.GetValue(Session.JsonOption), ifEmpty: $"{connect.Address} has no connectors.");
         return ExitCode.Success;
     }
 

@@ -21,7 +21,6 @@ internal static class ConnectorMoveCommand
     {
         Description = "Change a key for the new cluster, or remove it with an empty value. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     public static Command Create() =>
@@ -72,7 +71,7 @@ internal static class ConnectorMoveCommand
                 new JsonObject
                 {
                     ["keys"] = keys.ToJson(),
-                    ["warnings"] = new JsonArray([.. plan.Warnings.Select(static text => (JsonNode)text)]),
+                    ["warnings"] = JsonArrays.Of(plan.Warnings),
                     ["state"] = moved?.Worst.State,
                 }
             );

@@ -5,7 +5,6 @@ using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Commands.Groups;
 
@@ -74,10 +73,7 @@ internal static class GroupDescribeCommand
         foreach (ShareGroupOffset each in offsets)
         {
             if (each.Error != ErrorCode.None)
-                throw new Client.KafkaException(
-                    each.Error,
-                    $"{each.Partition} of group '{group}': {AccessErrors.Explain(each.Error, ApiKey.DescribeShareGroupOffsets)}"
-                );
+                throw Client.KafkaException.Of(each.Error, $"{each.Partition} of group '{group}'", ApiKey.DescribeShareGroupOffsets);
             listing.Add(
                 each.Partition.Topic,
                 each.Partition.Partition,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 
 namespace Moldau.Commands.Groups;
@@ -36,8 +37,7 @@ internal static class GroupExportCommand
             foreach (
                 CommittedOffset offset in offsets
                     .Where(static each => each.Offset >= 0)
-                    .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                    .ThenBy(static each => each.Partition.Partition)
+                    .OrderBy(static each => each.Partition, TopicOrder.Partitions)
             )
                 Console.Out.WriteLine(OffsetTable.Line(groups.Length > 1 ? group : null, offset));
         }

@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Checks;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Groups;
 using Moldau.Output;
@@ -97,12 +98,8 @@ internal static class GroupForgetCommand
             .. group.Members.SelectMany(static each => each.Subscription.Concat(each.Assignment.Select(static one => one.Topic))),
         ];
         string[] names = [.. partitions.Select(static each => each.Topic).Distinct()];
-        HashSet<TopicPartition> existing =
-        [
-            .. from topic in await session.Admin.Topics.DescribeAsync(names, session.Cancellation)
-            from partition in topic.Partitions
-            select new TopicPartition(topic.Name, partition.Number),
-        ];
+        IReadOnlyList<TopicMetadata> topics = await session.Admin.Topics.DescribeAsync(names, session.Cancellation);
+        HashSet<TopicPartition> existing = [.. DescribedTopic.PartitionsOf(topics).Select(static each => each.Id)];
         HashSet<TopicPartition> committed = await CommittedAsync(session, group.Id, partitions);
         return
         [

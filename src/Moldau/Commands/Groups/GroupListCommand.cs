@@ -16,14 +16,12 @@ internal static class GroupListCommand
     {
         Description = "Only groups of this type: classic, consumer, share or streams; repeatable.",
         HelpName = "TYPE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<string[]> States = new("--state")
     {
         Description =
             "Only groups in this state: Empty, Stable, Dead, PreparingRebalance, CompletingRebalance, Assigning, Reconciling or NotReady; repeatable.",
         HelpName = "STATE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<bool> Lag = new("--lag") { Description = "Add each group's consumer lag, summed over all topics." };
     private static readonly Option<bool> ByTopic = new("--by-topic") { Description = "Show each group's consumer lag by topic." };

@@ -46,10 +46,7 @@ internal static class GroupMembersCommand
             );
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine($"Group '{group.Id}' has no members.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: $"Group '{group.Id}' has no members.");
         return ExitCode.Success;
     }
 

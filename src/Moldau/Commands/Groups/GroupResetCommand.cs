@@ -16,7 +16,6 @@ internal static class GroupResetCommand
     {
         Description = "Only this topic or some of its partitions; repeatable. Default: all partitions with a committed offset.",
         HelpName = PartitionArguments.Syntax,
-        DefaultValueFactory = static _ => [],
     };
 
     public static Command Create() =>
@@ -63,11 +62,7 @@ internal static class GroupResetCommand
             new("After", "after", true),
             new("Error", "error")
         );
-        foreach (
-            CommittedOffset each in results
-                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => each.Partition.Partition)
-        )
+        foreach (CommittedOffset each in results.OrderBy(static each => each.Partition, TopicOrder.Partitions))
         {
             long? before = committed.TryGetValue(each.Partition, out long offset) && offset >= 0 ? offset : null;
             listing.Add(

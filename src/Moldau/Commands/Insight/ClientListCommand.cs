@@ -29,7 +29,7 @@ internal static class ClientListCommand
     private static async Task<int> RunAsync(Session session)
     {
         ClusterInsight insight = await InsightReading.ReadAsync(session, InsightParts.Clients);
-        ClientActivity[] clients = [.. ClientSelection.Of(session, insight)];
+        ClientActivity[] clients = [.. ClientSelection.Of(session.Parsed, insight)];
         return InsightReading.Show(insight, () =>
         {
             if (session.Json)

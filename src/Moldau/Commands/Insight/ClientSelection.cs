@@ -27,16 +27,12 @@ internal static class ClientSelection
         Description = "Include the nodes of the cluster, and clients that have left within the last hour.",
     };
 
-    /// <summary>Returns the selected clients. Those that have just left are included, so that short connections are seen too.</summary>
-    public static IEnumerable<ClientActivity> Of(Session session, ClusterInsight insight)
-    {
-        string? user = session.Parsed.GetValue(User),
-            topic = session.Parsed.GetValue(Topic);
-        bool isAll = session.Parsed.GetValue(All);
-        return NamePatterns
-            .Filter(insight.Clients, static client => client.Identity.ClientId, session.Parsed.GetValue(Ids)!)
-            .Where(client => isAll || (!client.IsNode && (client.Connections > 0 || client.RequestsPerSecond.Requests > 0)))
-            .Where(client => user is null || client.Identity.User == user)
-            .Where(client => topic is null || client.Topics.Any(each => each.Topic == topic));
-    }
+    /// <summary>Returns the selected clients.</summary>
+    public static IEnumerable<ClientActivity> Of(ParseResult parsed, ClusterInsight insight) =>
+        ClientTables.Select(
+            NamePatterns.Filter(insight.Clients, static client => client.Identity.ClientId, parsed.GetValue(Ids)!),
+            parsed.GetValue(User),
+            parsed.GetValue(Topic),
+            parsed.GetValue(All)
+        );
 }

@@ -46,7 +46,7 @@ internal static class ClientTopCommand
         ClientActivity[] clients =
         [
             .. ClientSelection
-                .Of(session, insight)
+                .Of(session.Parsed, insight)
                 .OrderByDescending(client => (RateOf(client, by), client.RequestsPerSecond.Requests))
                 .Take(rows),
         ];

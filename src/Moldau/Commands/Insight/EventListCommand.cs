@@ -21,7 +21,6 @@ internal static class EventListCommand
     {
         Description = "Only events of this kind, such as records-refused or 'member-*'; repeatable.",
         HelpName = "KIND",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<bool> Warnings = new("--warnings") { Description = "Only events that may need action." };
     private static readonly Option<string?> From = new("--from")

@@ -64,14 +64,12 @@ internal static class LogDumpCommand
         long total = found.Sum(static file => file.Bytes),
             done = 0;
         using IDumpOutput output = json ? new JsonDumpOutput() : new TableDumpOutput();
-#pragma warning disable RS0030 // The composition root chooses the clock.
         // Without a redirection, the output itself shows the progress.
         var progress = new ProgressLine(
             "reading",
             Terminal.IsInteractive && Console.IsOutputRedirected ? Console.Error : null,
-            TimeProvider.System
+            OfflineNode.Scheduler.Time
         );
-#pragma warning restore RS0030
         var dump = new FileDump(OfflineNode.Files, options, output);
         foreach (DataFile file in found)
         {

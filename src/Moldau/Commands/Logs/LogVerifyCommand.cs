@@ -71,9 +71,7 @@ internal static class LogVerifyCommand
                 .EnumerateFiles("*.log", SearchOption.AllDirectories)
                 .Sum(static file => file.Exists ? file.Length : 0)
         );
-#pragma warning disable RS0030 // The composition root chooses the clock.
-        var line = new ProgressLine("verifying", Terminal.IsInteractive ? Console.Error : null, TimeProvider.System);
-#pragma warning restore RS0030
+        var line = new ProgressLine("verifying", Terminal.IsInteractive ? Console.Error : null, OfflineNode.Scheduler.Time);
         VerifyReport report = await LogDirectoryVerifier.RunAsync(
             OfflineNode.Files,
             directories,
@@ -119,54 +117,38 @@ internal static class LogVerifyCommand
         );
     }
 
-    private static JsonObject ToJson(VerifyReport report)
-    {
-        var losses = new JsonArray();
-        foreach (LogLoss loss in report.Losses)
-            losses.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["topic"] = loss.Partition.Topic,
-                        ["partition"] = loss.Partition.Partition,
-                        ["endOffset"] = loss.EndOffset,
-                        ["endOffsetAfterStart"] = loss.EndOffsetAfter,
-                    }
-            );
-        return new JsonObject
+    private static JsonObject ToJson(VerifyReport report) =>
+        new()
         {
             ["directories"] = report.Directories,
             ["partitions"] = report.Partitions,
             ["segments"] = report.Segments,
             ["bytes"] = report.Bytes,
-            ["damages"] = Findings(report, isDamage: true),
-            ["notes"] = Findings(report, isDamage: false),
-            ["losses"] = losses,
+            ["damages"] = JsonArrays.Of(report.Findings.Where(static finding => finding.IsDamage), ToJson),
+            ["notes"] = JsonArrays.Of(report.Findings.Where(static finding => !finding.IsDamage), ToJson),
+            ["losses"] = JsonArrays.Of(report.Losses, ToJson),
             ["startMessages"] = JsonArrays.Of(report.StartMessages),
         };
-    }
 
-    private static JsonArray Findings(VerifyReport report, bool isDamage)
-    {
-        var array = new JsonArray();
-        foreach (Finding finding in report.Findings.Where(finding => finding.IsDamage == isDamage))
+    private static JsonObject ToJson(LogLoss loss) =>
+        new()
         {
-            array.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["file"] = finding.Damage.Path,
-                        ["position"] = finding.Damage.Position,
-                        ["problem"] = finding.Damage.Problem,
-                        ["outcome"] = finding.Outcome.ToString().ToLowerInvariant(),
-                        ["recovery"] = finding.Recovery,
-                        ["lengthAfterStart"] = finding.LengthAfter,
-                    }
-            );
-        }
+            ["topic"] = loss.Partition.Topic,
+            ["partition"] = loss.Partition.Partition,
+            ["endOffset"] = loss.EndOffset,
+            ["endOffsetAfterStart"] = loss.EndOffsetAfter,
+        };
 
-        return array;
-    }
+    private static JsonObject ToJson(Finding finding) =>
+        new()
+        {
+            ["file"] = finding.Damage.Path,
+            ["position"] = finding.Damage.Position,
+            ["problem"] = finding.Damage.Problem,
+            ["outcome"] = finding.Outcome.ToString().ToLowerInvariant(),
+            ["recovery"] = finding.Recovery,
+            ["lengthAfterStart"] = finding.LengthAfter,
+        };
 
     private sealed class VerifyProgressLine(ProgressLine line, long total) : IProgress<VerifyProgress>
     {

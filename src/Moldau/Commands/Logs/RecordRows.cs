@@ -41,7 +41,7 @@ internal static class RecordRows
         {
             Add(json, "key", record.Key);
             Add(json, "value", record.Value);
-            json["headers"] = Headers(record.Headers);
+            json["headers"] = JsonArrays.Of(record.Headers, ToJson);
         }
 
         if (decoded is null)
@@ -95,16 +95,10 @@ internal static class RecordRows
             json[name] = bytes is null ? null : Encoding.UTF8.GetString(bytes);
     }
 
-    private static JsonArray Headers(IReadOnlyList<RecordHeader> headers)
+    private static JsonObject ToJson(RecordHeader header)
     {
-        var array = new JsonArray();
-        foreach (RecordHeader header in headers)
-        {
-            var json = new JsonObject { ["key"] = header.KeyText };
-            Add(json, "value", header.Value.ToArray());
-            array.Add((JsonNode)json);
-        }
-
-        return array;
+        var json = new JsonObject { ["key"] = header.KeyText };
+        Add(json, "value", header.Value.ToArray());
+        return json;
     }
 }

@@ -28,7 +28,6 @@ internal static class MirrorArguments
     {
         Description = "A topic config in place of the source's, such as a longer retention.ms. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<string?> Trims = new Option<string?>("--trims")

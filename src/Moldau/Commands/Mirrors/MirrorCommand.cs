@@ -3,7 +3,6 @@ using Moldau.Mirroring;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
 using Moldau.Output;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Mirrors;
 
@@ -19,7 +18,6 @@ internal static class MirrorCommand
         {
             Description = "Only these topics of the mirror: a name, 'orders-*', or '!*-test' for exceptions. Repeatable.",
             HelpName = "PATTERN",
-            DefaultValueFactory = static _ => [],
         };
 
     public static Command Create() =>
@@ -149,10 +147,5 @@ internal static class MirrorCommand
             )
             .WithExamples("moldau mirror delete prod");
 
-    private static int Report(Session session, string verb)
-    {
-        var report = new ResultReport(session.Json, verb);
-        report.Add(session.Parsed.GetValue(Name)!, ErrorCode.None, null);
-        return report.Complete();
-    }
+    private static int Report(Session session, string verb) => ResultReport.Succeeded(session.Json, verb, session.Parsed.GetValue(Name)!);
 }

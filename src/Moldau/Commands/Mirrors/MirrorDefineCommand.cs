@@ -19,7 +19,6 @@ internal static class MirrorDefineCommand
     {
         Description = "Let a topic config follow the source again. Repeatable.",
         HelpName = "KEY",
-        DefaultValueFactory = static _ => [],
     };
 
     public static Command Create() =>

@@ -114,7 +114,7 @@ internal static class MirrorOutput
         json["followers"] = ToJson(mirror.Followers);
         json["notCopied"] = ToJson(mirror.NotCopied);
         json["hiddenTopics"] = mirror.HiddenTopics;
-        json["topics"] = ArrayOf(mirror.Topics, ToJson);
+        json["topics"] = JsonArrays.Of(mirror.Topics, ToJson);
         return json;
     }
 
@@ -130,20 +130,20 @@ internal static class MirrorOutput
             ["offsetGap"] = plan.OffsetGap,
             ["warnings"] = JsonArrays.Of(PlanText.Warnings(plan)),
             ["waitsFor"] = JsonArrays.Of(plan.Waits),
-            ["tornTransactions"] = ArrayOf(plan.Torn, static each => new()
-                {
-                    ["producerId"] = each.ProducerId,
-                    ["abortedIn"] = JsonArrays.Of(each.Aborted),
-                    ["endedIn"] = JsonArrays.Of(each.Ended),
-                }),
+            ["tornTransactions"] = JsonArrays.Of(plan.Torn, static each => new JsonObject
+            {
+                ["producerId"] = each.ProducerId,
+                ["abortedIn"] = JsonArrays.Of(each.Aborted),
+                ["endedIn"] = JsonArrays.Of(each.Ended),
+            }),
             ["notKnown"] = JsonArrays.Of(plan.Unknown),
             ["followers"] = ToJson(plan.Followers),
             ["notCopied"] = ToJson(plan.NotCopied),
-            ["topics"] = ArrayOf(plan.Topics, static topic =>
+            ["topics"] = JsonArrays.Of(plan.Topics, static topic =>
             {
                 JsonObject json = ToJson(topic.Status);
                 json["step"] = MirrorFacts.Word(topic.Step);
-                json["openTransactions"] = ArrayOf(topic.Open, static each => ToJson(each.Partition, each.Transaction));
+                json["openTransactions"] = JsonArrays.Of(topic.Open, static each => ToJson(each.Partition, each.Transaction));
                 return json;
             }),
         };
@@ -156,22 +156,22 @@ internal static class MirrorOutput
             {
                 ["timestamp"] = point.At?.ToUnixTimeMilliseconds(),
                 ["ageSeconds"] = point.AgeMs / 1000.0,
-                ["heldBackBy"] = ArrayOf(point.Holds, static each => new()
-                    {
-                        ["topic"] = each.Topic,
-                        ["partition"] = each.Partition,
-                        ["reason"] = each.Reason,
-                    }),
+                ["heldBackBy"] = JsonArrays.Of(point.Holds, static each => new JsonObject
+                {
+                    ["topic"] = each.Topic,
+                    ["partition"] = each.Partition,
+                    ["reason"] = each.Reason,
+                }),
             };
 
     /// <summary>Returns what is not copied.</summary>
-    public static JsonArray ToJson(IEnumerable<NotCopied> entries) => ArrayOf(entries, static each => new()
-            {
-                ["kind"] = MirrorFacts.Word(each.Kind),
-                ["name"] = each.Name,
-                ["reason"] = each.Reason,
-                ["problem"] = each.IsProblem,
-            });
+    public static JsonArray ToJson(IEnumerable<NotCopied> entries) => JsonArrays.Of(entries, static each => new JsonObject
+        {
+            ["kind"] = MirrorFacts.Word(each.Kind),
+            ["name"] = each.Name,
+            ["reason"] = each.Reason,
+            ["problem"] = each.IsProblem,
+        });
 
     private static JsonObject ToJson(TopicStatus topic)
     {
@@ -188,15 +188,15 @@ internal static class MirrorOutput
                 }
                 : null;
             row["problem"] = each.Problem;
-            row["gaps"] = ArrayOf(each.Gaps, static gap => new() { ["from"] = gap.From, ["to"] = gap.To });
-            row["aborts"] = ArrayOf(each.Aborts, abort => ToJson(each.Partition, abort));
+            row["gaps"] = JsonArrays.Of(each.Gaps, static gap => new JsonObject { ["from"] = gap.From, ["to"] = gap.To });
+            row["aborts"] = JsonArrays.Of(each.Aborts, abort => ToJson(each.Partition, abort));
             row["unconfirmedTo"] = each.UnconfirmedTo;
             row["mayHaveDeletedKeys"] = each.MayHaveDeletedKeys;
             row["lateRecords"] = each.LateRecords;
             row["firstCopy"] = each.IsFirstCopy;
             row["lacksOlderRecords"] = each.LacksOlderRecords;
             row["lacksOlderKeys"] = each.LacksOlderKeys;
-            row["missingSchemaIds"] = new JsonArray([.. each.MissingSchemaIds.Select(static id => (JsonNode)id)]);
+            row["missingSchemaIds"] = JsonArrays.Of(each.MissingSchemaIds);
             row["resumesAt"] = each.ResumesAt;
         }
 
@@ -215,13 +215,13 @@ internal static class MirrorOutput
             ["lastTimestamp"] = open.LastTimestampMs,
         };
 
-    private static JsonArray ToJson(IEnumerable<FollowerStatus> followers) => ArrayOf(followers, static each => new()
-            {
-                ["kind"] = MirrorFacts.Word(each.Kind),
-                ["count"] = each.Count,
-                ["timestamp"] = each.At?.ToUnixTimeMilliseconds(),
-                ["problem"] = each.Problem,
-            });
+    private static JsonArray ToJson(IEnumerable<FollowerStatus> followers) => JsonArrays.Of(followers, static each => new JsonObject
+        {
+            ["kind"] = MirrorFacts.Word(each.Kind),
+            ["count"] = each.Count,
+            ["timestamp"] = each.At?.ToUnixTimeMilliseconds(),
+            ["problem"] = each.Problem,
+        });
 
     private static JsonObject ToJson(IReadOnlyDictionary<string, string> pairs) =>
         new(
@@ -229,6 +229,4 @@ internal static class MirrorOutput
                 .OrderBy(static each => each.Key, StringComparer.Ordinal)
                 .Select(static each => KeyValuePair.Create(each.Key, (JsonNode?)each.Value))
         );
-
-    private static JsonArray ArrayOf<T>(IEnumerable<T> items, Func<T, JsonObject> convert) => new([.. items.Select(convert)]);
 }

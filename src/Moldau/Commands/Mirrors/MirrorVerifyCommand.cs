@@ -169,14 +169,12 @@ internal static class MirrorVerifyCommand
                 ["equal"] = Equal,
                 ["explained"] = Explained,
                 ["unchecked"] = Unchecked,
-                ["differences"] = new JsonArray([
-                    .. Differences.Select(static each => new JsonObject
-                    {
-                        ["from"] = each.From,
-                        ["to"] = each.To,
-                        ["reason"] = each.Reason,
-                    }),
-                ]),
+                ["differences"] = JsonArrays.Of(Differences, static each => new JsonObject
+                {
+                    ["from"] = each.From,
+                    ["to"] = each.To,
+                    ["reason"] = each.Reason,
+                }),
                 ["error"] = Error,
             };
     }

@@ -3,7 +3,6 @@ using Moldau.Client;
 using Moldau.Commands.Connecting;
 using Moldau.Operations;
 using Moldau.Output;
-using Moldau.Protocol;
 using Moldau.Starting;
 
 namespace Moldau.Commands.Profiles;
@@ -74,9 +73,7 @@ internal static class ProfileAddCommand
             await AddLoginAsync(properties, user);
         Check(properties);
         profiles.Write(name, properties);
-        var report = new ResultReport(parsed.GetValue(Session.JsonOption), "saved");
-        report.Add(name, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(parsed.GetValue(Session.JsonOption), "saved", name);
     }
 
     private static async Task AddLoginAsync(Dictionary<string, string> properties, string user)
@@ -84,8 +81,7 @@ internal static class ProfileAddCommand
         properties.TryAdd(Protocol, "SASL_SSL");
         properties.TryAdd(Mechanism, "SCRAM-SHA-512");
         using var signals = new StopSignals();
-        if (await SecretInput.ReadAsync($"Password for {user}: ", signals.Token) is not { Length: > 0 } password)
-            throw new UsageException("a password is needed: type it, or send it to standard input");
+        string password = await SecretInput.ReadPasswordAsync(user, signals.Token);
         properties["sasl.jaas.config"] = LoginModules.For(properties[Mechanism], user, password);
     }
 

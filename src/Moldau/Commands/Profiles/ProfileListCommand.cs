@@ -37,10 +37,7 @@ internal static class ProfileListCommand
             );
         }
 
-        if (listing.Count == 0 && !json)
-            Console.Error.WriteLine("There are no profiles. To save one: moldau profile add NAME --bootstrap HOST:PORT");
-        else
-            listing.Write(json);
+        listing.Write(json, ifEmpty: "There are no profiles. To save one: moldau profile add NAME --bootstrap HOST:PORT");
         return ExitCode.Success;
     }
 }

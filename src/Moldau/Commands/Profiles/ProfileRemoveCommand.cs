@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Profiles;
 
@@ -16,9 +15,7 @@ internal static class ProfileRemoveCommand
             string name = parsed.GetValue(Name)!;
             bool isDryRun = parsed.GetValue(DryRun.Option);
             ProfileStore.Open().Remove(name, isDryRun);
-            var report = new ResultReport(parsed.GetValue(Session.JsonOption), isDryRun ? "would remove" : "removed");
-            report.Add(name, ErrorCode.None, null);
-            return report.Complete();
+            return ResultReport.Succeeded(parsed.GetValue(Session.JsonOption), isDryRun ? "would remove" : "removed", name);
         });
         return command.WithExamples("moldau profile remove prod");
     }

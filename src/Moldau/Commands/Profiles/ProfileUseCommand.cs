@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Moldau.Operations;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Profiles;
 
@@ -27,8 +26,6 @@ internal static class ProfileUseCommand
         if (name is null != parsed.GetValue(None))
             throw new UsageException("expected the name of a profile, or --none");
         ProfileStore.Open().Use(name);
-        var report = new ResultReport(parsed.GetValue(Session.JsonOption), "using");
-        report.Add(name ?? "no profile", ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(parsed.GetValue(Session.JsonOption), "using", name ?? "no profile");
     }
 }

@@ -66,7 +66,7 @@ internal static class ConsumeCommand
         var command = new Command("consume", "Consume records and print them.")
         {
             ConsumedTopics.Names,
-            ConsumedTopics.Numbers,
+            PartitionArguments.Numbers,
             From,
             Beginning,
             To,
@@ -179,9 +179,8 @@ internal static class ConsumeCommand
 
     private static async Task<int> ShareAsync(Session session, string group)
     {
-        foreach (
-            Option other in new Option[] { Group, ProtocolName, ConsumedTopics.Numbers, From, Beginning, To, Last, ExitAtEnd, Committed }
-        )
+        Option[] others = [Group, ProtocolName, PartitionArguments.Numbers, From, Beginning, To, Last, ExitAtEnd, Committed];
+        foreach (Option other in others)
         {
             if (session.IsSpecified(other))
                 throw new UsageException($"{other.Name} cannot be used with --share-group");
@@ -209,7 +208,7 @@ internal static class ConsumeCommand
 
     private static void Check(ParseResult parsed, string? group, OffsetArgument? from)
     {
-        if (group is not null && parsed.GetValue(ConsumedTopics.Numbers)!.Length > 0)
+        if (group is not null && parsed.GetValue(PartitionArguments.Numbers)!.Length > 0)
             throw new UsageException("--partition cannot be used with --group: the group assigns the partitions");
         if (group is null && parsed.GetValue(ProtocolName) is not null)
             throw new UsageException("--group-protocol needs --group");

@@ -18,12 +18,6 @@ internal sealed class ConsumedTopics
         Description = $"The topics to read, or patterns such as {NamePatterns.Syntax}.",
         Arity = ArgumentArity.OneOrMore,
     };
-    public static readonly Option<int[]> Numbers = new("--partition", "-p")
-    {
-        Description = "Only this partition; repeatable.",
-        HelpName = "N",
-        DefaultValueFactory = static _ => [],
-    };
 
     private readonly string[] given;
     private readonly IReadOnlyList<TopicMetadata> topics;
@@ -38,7 +32,7 @@ internal sealed class ConsumedTopics
             from number in numbers.Length > 0 ? numbers : topic.Partitions.Select(static partition => partition.Number)
             select topic.Partition(number) is null
                 ? throw new UsageException(
-                    $"--partition {number}: topic '{topic.Name}' has {Operations.Formats.Numbers.Count(topic.Partitions.Count, "partition")}"
+                    $"--partition {number}: topic '{topic.Name}' has {Numbers.Count(topic.Partitions.Count, "partition")}"
                 )
                 : new TopicPartition(topic.Name, number),
         ];
@@ -60,7 +54,7 @@ internal sealed class ConsumedTopics
                 missing.Error,
                 $"topic '{missing.Name}': {AccessErrors.Explain(missing.Error, ApiKey.Metadata)}{(missing.Error == ErrorCode.UnknownTopicOrPartition ? "; 'moldau topic list' shows the existing topics" : "")}"
             );
-        return new ConsumedTopics(given, found, session.Parsed.GetValue(Numbers)!);
+        return new ConsumedTopics(given, found, session.Parsed.GetValue(PartitionArguments.Numbers)!);
     }
 
     /// <summary>Subscribes a consumer in a group.</summary>

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -125,8 +126,7 @@ internal sealed class LastRecords(Session session, Consumer consumer, IsolationL
         [
             .. records
                 .OrderBy(static record => record.TimestampMs)
-                .ThenBy(static record => record.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static record => record.Partition.Partition)
+                .ThenBy(static record => record.Partition, TopicOrder.Partitions)
                 .ThenBy(static record => record.Offset)
                 .TakeLast(count),
         ];

@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -13,9 +14,6 @@ namespace Moldau.Commands.Records;
 /// </summary>
 internal sealed class PartitionEnds
 {
-    // A longer list would hide the rest of the message.
-    private const int NamedPartitions = 5;
-
     private const string StoreIsSilent = "the object store does not answer";
 
     private readonly Session session;
@@ -107,11 +105,10 @@ internal sealed class PartitionEnds
         if (IsComplete)
             return;
         string[] names = [.. unreadable.Select(static each => $"{each.Key} ({each.Value})").Order(StringComparer.Ordinal)];
-        string others = names.Length > NamedPartitions ? $" and {names.Length - NamedPartitions} more" : "";
         string advice = unreadable.ContainsValue(StoreIsSilent)
             ? "'moldau doctor' names the cause"
             : "'moldau cluster status' shows partitions without a leader";
-        Terminal.Error($"not read: {string.Join(", ", names.Take(NamedPartitions))}{others}. {advice}");
+        Terminal.Error($"not read: {Phrases.List(names)}. {advice}");
     }
 
     private void LeaveOut(TopicPartition partition, string reason)

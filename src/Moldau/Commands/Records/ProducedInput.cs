@@ -72,7 +72,6 @@ internal static class ProducedInput
         Description =
             "Write without this rule of the schema's data contract; repeatable. Rules are not executed, so a schema with any other enabled one is refused.",
         HelpName = "NAME",
-        DefaultValueFactory = static _ => [],
     };
     public static readonly Option<bool> AvroEncoding = new("--avro-encoding")
     {
@@ -88,7 +87,6 @@ internal static class ProducedInput
     {
         Description = "Add a header to every record; repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
     public static readonly Option<int?> Partition = new("--partition", "-p")
     {

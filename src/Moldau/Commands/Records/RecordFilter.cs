@@ -15,13 +15,11 @@ internal sealed class RecordFilter
     {
         Description = "Only records with this key; repeatable, to allow several.",
         HelpName = "TEXT",
-        DefaultValueFactory = static _ => [],
     };
     public static readonly Option<string[]> Header = new("--header")
     {
         Description = "Only records with this header; repeatable, to require several.",
         HelpName = "NAME[=VALUE]",
-        DefaultValueFactory = static _ => [],
     };
     public static readonly Option<string?> Grep = new("--grep")
     {

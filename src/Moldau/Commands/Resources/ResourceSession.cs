@@ -26,7 +26,6 @@ internal static class ResourceSession
             Description =
                 $"{purpose}: 'billing-*', 'topic:billing-*' for one kind, '!*-changelog' for exceptions, '*' for all. Repeatable.",
             HelpName = "PATTERN",
-            DefaultValueFactory = static _ => [],
         };
 
     /// <summary>Adds the options of the connections to a command.</summary>

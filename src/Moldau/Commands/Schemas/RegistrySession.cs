@@ -28,16 +28,7 @@ internal sealed class RegistrySession(ParseResult parsed, RegistryApi registry)
     public bool Json => parsed.GetValue(Session.JsonOption);
 
     /// <summary>Adds the shared options to a command and its subcommands.</summary>
-    public static Command AddOptions(Command command)
-    {
-        command.Add(Address);
-        command.Add(Session.JsonOption);
-        command.Add(Session.TimeoutOption);
-        command.Add(ConnectionOptions.CommandConfig);
-        command.Add(ConnectionOptions.Property);
-        command.Add(ConnectionOptions.Profile);
-        return command;
-    }
+    public static Command AddOptions(Command command) => Session.AddOptions(command, Address);
 
     /// <summary>Sets the action of a command that needs a registry.</summary>
     public static Command SetAction(Command command, Func<RegistrySession, Task<int>> action)

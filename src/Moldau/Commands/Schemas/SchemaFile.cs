@@ -18,7 +18,6 @@ internal static class SchemaFile
         Description =
             "A registered schema that the file uses, under the name that it has there: a type in Avro, a URI in JSON Schema, an import in Protobuf; repeatable.",
         HelpName = "NAME=SUBJECT:VERSION",
-        DefaultValueFactory = static _ => [],
     };
 
     /// <summary>Reads a schema with the references of the command line.</summary>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Output;
 
@@ -57,27 +58,22 @@ internal static class SchemaShowCommand
         return await session.Registry.FindAsync(id);
     }
 
-    private static JsonObject ToJson(SubjectVersion version)
-    {
-        var references = new JsonArray();
-        foreach (SchemaReference reference in version.Schema.References)
-            references.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["name"] = reference.Name,
-                        ["subject"] = reference.Subject,
-                        ["version"] = reference.Version,
-                    }
-            );
-        return new JsonObject
+    private static JsonObject ToJson(SubjectVersion version) =>
+        new()
         {
             ["subject"] = version.Subject,
             ["version"] = version.Version,
             ["id"] = version.Schema.Id,
             ["type"] = SubjectVersion.NameOf(version.Schema.Type),
-            ["references"] = references,
+            ["references"] = JsonArrays.Of(version.Schema.References, ToJson),
             ["schema"] = version.Schema.Text,
         };
-    }
+
+    private static JsonObject ToJson(SchemaReference reference) =>
+        new()
+        {
+            ["name"] = reference.Name,
+            ["subject"] = reference.Subject,
+            ["version"] = reference.Version,
+        };
 }

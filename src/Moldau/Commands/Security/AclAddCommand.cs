@@ -3,7 +3,6 @@ using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
-using Moldau.Protocol;
 using Moldau.Security;
 
 namespace Moldau.Commands.Security;
@@ -76,9 +75,6 @@ internal static class AclAddCommand
         }
 
         await AddAsync(session, entries);
-        var report = new ResultReport(session.Json, "added");
-        foreach (AclEntry entry in entries)
-            report.Add(AclText.Of(entry), ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, "added", entries.Select(AclText.Of));
     }
 }

@@ -3,7 +3,6 @@ using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Checks;
 using Moldau.Output;
-using Moldau.Protocol;
 using Moldau.Security;
 
 namespace Moldau.Commands.Security;
@@ -27,7 +26,6 @@ internal static class AclDeleteCommand
             throw new UsageException("select what to delete with --user, --resource, --applies-to or --operation");
         if (AclSelection.HasTwoResources(session.Parsed))
             throw new UsageException("--resource and --applies-to cannot be combined: give one of them");
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
         await AclCheck.BeforeDeletionAsync(session.Check, async () =>
             await AclSelection.ForEachAsync(session.Parsed, filter => session.Admin.Acls.DescribeAsync(filter, session.Cancellation))
         );
@@ -38,8 +36,6 @@ internal static class AclDeleteCommand
         );
         if (entries.Count == 0)
             Terminal.Warning("no ACL matches, so nothing is deleted");
-        foreach (AclEntry entry in entries)
-            report.Add(AclText.Of(entry), ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, DryRun.Verb(session, "deleted", "delete"), entries.Select(AclText.Of));
     }
 }

@@ -15,7 +15,6 @@ internal static class CheckOptions
     {
         Description = $"Do not check this node, which is stopped or out of reach; '{All}' checks none. Repeatable.",
         HelpName = "N",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<double> Timeout = new("--timeout")
     {

@@ -14,10 +14,7 @@ internal static class QuotaListCommand
     private static async Task<int> RunAsync(Session session)
     {
         Listing listing = QuotaText.Table(await session.Admin.Quotas.ListAsync(session.Cancellation));
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no quotas.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "There are no quotas.");
         return ExitCode.Success;
     }
 }

@@ -3,7 +3,6 @@ using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Permissions;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Security;
 
@@ -39,9 +38,10 @@ internal static class QuotaSetCommand
             .ToDictionary(static pair => pair.Key, static pair => (double?)QuotaText.Limit(pair.Key, pair.Value));
         await QuotaCheck.RunAsync(session.Check, entity, changes.Keys);
         await session.Admin.Quotas.AlterAsync(entity, changes, DryRun.IsRequested(session), session.Cancellation);
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "set", "set"));
-        foreach (string key in changes.Keys)
-            report.Add($"{key} of {QuotaText.Of(entity)}", ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(
+            session.Json,
+            DryRun.Verb(session, "set", "set"),
+            changes.Keys.Select(key => $"{key} of {QuotaText.Of(entity)}")
+        );
     }
 }

@@ -39,10 +39,7 @@ internal static class RoleCommand
     {
         AclEntry[] members = MembersOf(session);
         await AclAddCommand.AddAsync(session, members);
-        var report = new ResultReport(session.Json, "assigned");
-        foreach (AclEntry member in members)
-            report.Add(RoleListCommand.MemberOf(member), ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, "assigned", members.Select(RoleListCommand.MemberOf));
     }
 
     private static async Task<int> RemoveAsync(Session session)

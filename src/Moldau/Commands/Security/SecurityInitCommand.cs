@@ -52,7 +52,6 @@ internal static class SecurityInitCommand
     {
         Description = "Add a key to the configuration of the nodes, such as the credentials of the object store. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<bool> Json = new("--json") { Description = "Write JSON." };
 

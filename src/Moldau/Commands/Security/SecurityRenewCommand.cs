@@ -26,7 +26,6 @@ internal sealed class SecurityRenewCommand
     {
         Description = "Instead of those of the nodes, renew the certificate and key of a client in this PEM file. Repeatable.",
         HelpName = "FILE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<int> Days = new("--days")
     {

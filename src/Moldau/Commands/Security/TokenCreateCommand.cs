@@ -18,7 +18,6 @@ internal static class TokenCreateCommand
     {
         Description = "A user that may renew the token; repeatable.",
         HelpName = "USER",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<double?> Hours = new("--max-hours")

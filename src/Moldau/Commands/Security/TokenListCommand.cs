@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 using Moldau.Output;
@@ -24,17 +23,8 @@ internal static class TokenListCommand
             new("Lasts until", "lastsUntil")
         );
         foreach (DelegationToken token in await session.Admin.DelegationTokens.ListAsync(session.Cancellation))
-            listing.Add(
-                token.Id,
-                token.Owner,
-                new JsonArray([.. token.Renewers.Select(static renewer => (JsonNode)renewer)]),
-                $"{token.ExpiresAt:u}",
-                $"{token.LastsUntil:u}"
-            );
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no tokens that you may see.");
-        else
-            listing.Write(session.Json);
+            listing.Add(token.Id, token.Owner, JsonArrays.Of(token.Renewers), $"{token.ExpiresAt:u}", $"{token.LastsUntil:u}");
+        listing.Write(session.Json, ifEmpty: "There are no tokens that you may see.");
         return ExitCode.Success;
     }
 }

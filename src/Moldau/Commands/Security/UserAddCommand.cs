@@ -1,8 +1,6 @@
 using System.CommandLine;
-using Moldau.Operations;
 using Moldau.Operations.Checks;
 using Moldau.Output;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Security;
 
@@ -48,8 +46,7 @@ internal static class UserAddCommand
     private static async Task<int> RunAsync(Session session)
     {
         string name = session.Parsed.GetValue(Name)!;
-        if (await SecretInput.ReadAsync($"Password for {name}: ", session.Cancellation) is not { Length: > 0 } password)
-            throw new UsageException("a password is needed: type it, or send it to standard input");
+        string password = await SecretInput.ReadPasswordAsync(name, session.Cancellation);
         string mechanism = session.Parsed.GetValue(Mechanism)!;
         bool exists = (await session.Admin.ScramUsers.ListAsync(session.Cancellation)).Any(user =>
             user.User == name && user.Mechanism == mechanism
@@ -57,8 +54,6 @@ internal static class UserAddCommand
         if (exists)
             await LiveClients.WarnOfPasswordAsync(session.Check, name);
         await session.Admin.ScramUsers.SetAsync(name, password, mechanism, session.Parsed.GetValue(Iterations), session.Cancellation);
-        var report = new ResultReport(session.Json, exists ? "changed the password of" : "added");
-        report.Add(name, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, exists ? "changed the password of" : "added", name);
     }
 }

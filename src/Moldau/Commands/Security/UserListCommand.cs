@@ -15,10 +15,7 @@ internal static class UserListCommand
         var listing = new Listing(new("User", "user"), new("Mechanism", "mechanism"), new("Iterations", "iterations", true));
         foreach (ScramUser user in await session.Admin.ScramUsers.ListAsync(session.Cancellation))
             listing.Add(user.User, user.Mechanism, user.Iterations);
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no users.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "There are no users.");
         return ExitCode.Success;
     }
 }

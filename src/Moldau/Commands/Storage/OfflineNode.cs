@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Protocol.Transport;
@@ -15,6 +16,14 @@ internal static class OfflineNode
 #pragma warning restore RS0030
 
     public static IFileSystem Files { get; } = ReopeningFileSystem.Over(new PhysicalFileSystem(), Scheduler, NullLogger.Instance);
+
+    public static Option<string> Config { get; } =
+        new("--config", "-c")
+        {
+            Description = "The node's properties file.",
+            HelpName = "FILE",
+            Required = true,
+        };
 
     public static NodeOptions Load(string configFile) => new StartSettings(configFile, null, null, []).Load().Options;
 }

@@ -12,12 +12,6 @@ namespace Moldau.Commands.Storage;
 /// <summary><c>moldau storage format</c>, with the options of Kafka's kafka-storage tool.</summary>
 internal static class StorageFormatCommand
 {
-    private static readonly Option<string> Config = new("--config", "-c")
-    {
-        Description = "The node's properties file.",
-        HelpName = "FILE",
-        Required = true,
-    };
     private static readonly Option<string> ClusterId = new("--cluster-id", "-t")
     {
         Description = "The cluster id, which all nodes of the cluster share. 'moldau storage random-uuid' creates one.",
@@ -50,13 +44,11 @@ internal static class StorageFormatCommand
     {
         Description = "Set the level of a feature; repeatable.",
         HelpName = "NAME=LEVEL",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<string[]> Scram = new("--add-scram", "-S")
     {
         Description = "Add a SCRAM user to a new cluster; repeatable.",
         HelpName = "MECHANISM=[name=USER,password=PASSWORD]",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<bool> Json = new("--json") { Description = "Write JSON." };
 
@@ -64,7 +56,7 @@ internal static class StorageFormatCommand
     {
         var command = new Command("format", "Format the log directories of a node before its first start.")
         {
-            Config,
+            OfflineNode.Config,
             ClusterId,
             Standalone,
             NoInitialControllers,
@@ -81,7 +73,7 @@ internal static class StorageFormatCommand
 
     private static async Task<int> RunAsync(ParseResult parsed)
     {
-        FormatOptions options = OptionsOf(parsed, OfflineNode.Load(parsed.GetValue(Config)!));
+        FormatOptions options = OptionsOf(parsed, OfflineNode.Load(parsed.GetValue(OfflineNode.Config)!));
         FormatResult result = await new StorageFormatter(OfflineNode.Files, OfflineNode.Scheduler).FormatAsync(options);
         if (parsed.GetValue(Json))
             JsonText.Write(ToJson(options, result));

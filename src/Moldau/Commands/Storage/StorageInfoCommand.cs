@@ -10,19 +10,13 @@ namespace Moldau.Commands.Storage;
 /// <summary><c>moldau storage info</c>.</summary>
 internal static class StorageInfoCommand
 {
-    private static readonly Option<string> Config = new("--config", "-c")
-    {
-        Description = "The node's properties file.",
-        HelpName = "FILE",
-        Required = true,
-    };
     private static readonly Option<bool> Json = new("--json") { Description = "Write JSON." };
 
     public static Command Create()
     {
         var command = new Command("info", "Show the cluster id and node id of log directories. Exit code 1 if one is not formatted.")
         {
-            Config,
+            OfflineNode.Config,
             Json,
         };
         command.SetAction(Run);
@@ -31,7 +25,7 @@ internal static class StorageInfoCommand
 
     private static int Run(ParseResult parsed)
     {
-        NodeOptions node = OfflineNode.Load(parsed.GetValue(Config)!);
+        NodeOptions node = OfflineNode.Load(parsed.GetValue(OfflineNode.Config)!);
         LogDirectorySet set = LogDirectorySet.Load(OfflineNode.Files, node.LogDirs.Append(node.MetadataLogDir).Distinct());
         var listing = new Listing(
             new("Directory", "directory"),

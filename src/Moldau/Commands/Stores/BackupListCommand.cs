@@ -20,7 +20,7 @@ internal static class BackupListCommand
         {
             BackupStores.From,
             BackupCommand.Config,
-            BackupStores.Set,
+            StoreArguments.Set,
             BackupStores.Json,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));

@@ -21,7 +21,7 @@ internal sealed class BackupStores : IDisposable
     {
         Url = RestoreCommand.Portable(parsed.GetValue(From)!);
         // The file need not name a store of its own.
-        string[] sets = [.. KeyValueParser.ForNode(parsed.GetValue(Set)), $"{BackupConfigKeys.Enable.Name}=false"];
+        string[] sets = [.. KeyValueParser.ForNode(parsed.GetValue(StoreArguments.Set)), $"{BackupConfigKeys.Enable.Name}=false"];
         Values = new StartSettings(configFile, null, null, sets).Load().Options.Values;
         List<string> warnings = [];
         StoreOptions.CheckOther(Url, Values, warnings);
@@ -34,14 +34,6 @@ internal sealed class BackupStores : IDisposable
             Description = "The object store with the backup, as for 'moldau start --store'.",
             HelpName = "URL",
             Required = true,
-        };
-
-    public static Option<string[]> Set { get; } =
-        new("--set")
-        {
-            Description = "Set a configuration key; overrides the file. Repeatable.",
-            HelpName = "KEY=VALUE",
-            DefaultValueFactory = static _ => [],
         };
 
     public static Option<bool> Json { get; } = new("--json") { Description = "Write JSON." };

@@ -27,7 +27,7 @@ internal static class BackupVerifyCommand
             BackupStores.From,
             Quick,
             BackupCommand.Config,
-            BackupStores.Set,
+            StoreArguments.Set,
             BackupStores.Json,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));
@@ -99,17 +99,15 @@ internal static class BackupVerifyCommand
             ["intact"] = report.Problems.Count == 0,
             ["restorePoints"] = report.Points.Count,
             ["readBytes"] = report.ReadBytes,
-            ["problems"] = new JsonArray([
-                .. report.Problems.Select(static problem => new JsonObject
-                {
-                    ["reason"] = problem.Reason,
-                    ["topic"] = problem.Partition?.Topic,
-                    ["partition"] = problem.Partition?.Partition,
-                    ["firstOffset"] = problem.Partition is null ? null : problem.From,
-                    ["lastOffset"] = problem.Partition is null ? null : problem.To - 1,
-                    ["inNewestState"] = problem.IsInNewest,
-                    ["restorePoints"] = JsonArrays.Of(problem.Points.Select(static point => $"{point}")),
-                }),
-            ]),
+            ["problems"] = JsonArrays.Of(report.Problems, static problem => new JsonObject
+            {
+                ["reason"] = problem.Reason,
+                ["topic"] = problem.Partition?.Topic,
+                ["partition"] = problem.Partition?.Partition,
+                ["firstOffset"] = problem.Partition is null ? null : problem.From,
+                ["lastOffset"] = problem.Partition is null ? null : problem.To - 1,
+                ["inNewestState"] = problem.IsInNewest,
+                ["restorePoints"] = JsonArrays.Of(problem.Points.Select(static point => $"{point}")),
+            }),
         };
 }

@@ -36,7 +36,6 @@ internal static class RestoreCommand
         Description =
             "The properties file of a new node, for its id, roles and place in the quorum. Repeat it for each node, instead of --cluster.",
         HelpName = "FILE",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<bool> TakeOver = new("--take-over")
@@ -100,7 +99,7 @@ internal static class RestoreCommand
             DryRun.Option,
             KeepRetention,
             Config,
-            BackupStores.Set,
+            StoreArguments.Set,
             BackupStores.Json,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));

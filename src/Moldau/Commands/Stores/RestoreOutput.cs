@@ -49,7 +49,7 @@ internal static class RestoreOutput
             ["gaps"] = new JsonArray([.. report.Damage.Where(static each => each.From < each.To).Select(GapOf)]),
             ["newer"] = new JsonArray([.. report.Newer.Select(static each => RangeOf(each.Partition, each.From, each.To))]),
             ["topics"] = topics.ToJson(),
-            ["warnings"] = new JsonArray([.. report.Warnings.Select(static warning => (JsonNode)warning)]),
+            ["warnings"] = JsonArrays.Of(report.Warnings),
             ["plan"] = plan,
         };
 

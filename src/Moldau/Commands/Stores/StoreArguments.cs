@@ -29,7 +29,6 @@ internal static class StoreArguments
     {
         Description = "Set a configuration key; overrides the file. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = _ => [],
     };
 
     public static IObjectStore Open(ParseResult parsed)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Operations.Formats;
 using Moldau.Operations.Tables;
 using Moldau.Output;
 using Moldau.Security.Sasl;
@@ -56,9 +57,11 @@ internal static class TableOutput
         json["rows"] = status.Rows;
         json["errorRows"] = status.ErrorRows;
         json["rescuedRows"] = status.RescuedRows;
-        json["rescuedFields"] = new JsonArray([
-            .. status.RescuedFields.Select(static each => new JsonObject { ["path"] = each.Path, ["values"] = each.Values }),
-        ]);
+        json["rescuedFields"] = JsonArrays.Of(status.RescuedFields, static each => new JsonObject
+        {
+            ["path"] = each.Path,
+            ["values"] = each.Values,
+        });
         json["retriedRows"] = status.RetriedRows;
         json["lag"] = status.LagRecords;
         json["lagSeconds"] = (long)status.Lag.TotalSeconds;

@@ -29,7 +29,6 @@ internal static class TableWorkerCommand
         Description =
             "A warehouse location: a directory or object storage URL under which tables may be written; overrides moldau.tables.places. Repeatable.",
         HelpName = "LOCATION",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<string?> Config = new("--config")
@@ -42,7 +41,6 @@ internal static class TableWorkerCommand
     {
         Description = "Set a key moldau.tables.*; overrides the file. Repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
 
     private static readonly Option<string?> Name = new("--name")

@@ -68,15 +68,13 @@ internal static class HeldBackupRelease
         new()
         {
             ["accepted"] = isAccepted,
-            ["backup"] = new JsonArray([
-                .. all.Select(static held => new JsonObject
-                {
-                    ["topic"] = held.Topic,
-                    ["partition"] = held.Partition,
-                    ["firstOffset"] = held.From,
-                    ["lastOffset"] = held.To - 1,
-                }),
-            ]),
+            ["backup"] = JsonArrays.Of(all, static held => new JsonObject
+            {
+                ["topic"] = held.Topic,
+                ["partition"] = held.Partition,
+                ["firstOffset"] = held.From,
+                ["lastOffset"] = held.To - 1,
+            }),
             ["errors"] = JsonArrays.Of(failures),
         };
 }

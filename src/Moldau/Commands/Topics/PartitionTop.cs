@@ -1,6 +1,7 @@
 using Moldau.Client.Clusters;
 using Moldau.Commands.Insight;
 using Moldau.Insight;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Operations.Insight;
@@ -36,16 +37,8 @@ internal static class PartitionTop
     }
 
     /// <summary>Returns the end offsets of those partitions that have a leader.</summary>
-    public static async Task<Dictionary<TopicPartition, long>> EndsAsync(Session session, IEnumerable<TopicMetadata> topics)
-    {
-        TopicPartition[] partitions =
-        [
-            .. topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))),
-        ];
-        return (await LogOffsets.EndsAsync(session, partitions))
-            .Where(static end => end.Error == ErrorCode.None)
-            .ToDictionary(static end => end.Partition, static end => end.Offset);
-    }
+    public static async Task<Dictionary<TopicPartition, long>> EndsAsync(Session session, IEnumerable<TopicMetadata> topics) =>
+        LogOffsets.Found(await LogOffsets.EndsAsync(session, [.. DescribedTopic.PartitionsOf(topics).Select(static each => each.Id)]));
 
     private static async Task<Dictionary<TopicPartition, RecordFlow>> FromOffsetsAsync(Session session, IReadOnlyList<TopicMetadata> topics)
     {
@@ -93,10 +86,7 @@ internal static class PartitionTop
             );
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("No such topic had any traffic.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "No such topic had any traffic.");
     }
 
     // The idle partitions of a busy topic are shown too: they are the other half of a skew.

@@ -27,13 +27,11 @@ internal static class TopicAlterCommand
     {
         Description = "Set a configuration key; repeatable.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<string[]> Deletes = new("--delete-config")
     {
         Description = "Reset a configuration key to its default; repeatable.",
         HelpName = "KEY",
-        DefaultValueFactory = static _ => [],
     };
 
     public static Command Create() =>

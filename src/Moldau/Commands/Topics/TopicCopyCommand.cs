@@ -84,14 +84,12 @@ internal static class TopicCopyCommand
                     ["target"] = target,
                     ["records"] = run.Copied,
                     ["complete"] = code == ExitCode.Success,
-                    ["gaps"] = new JsonArray([
-                        .. run.Guard.Gaps.Select(static each => new JsonObject
-                        {
-                            ["partition"] = each.Partition,
-                            ["from"] = each.Range.From,
-                            ["to"] = each.Range.To,
-                        }),
-                    ]),
+                    ["gaps"] = JsonArrays.Of(run.Guard.Gaps, static each => new JsonObject
+                    {
+                        ["partition"] = each.Partition,
+                        ["from"] = each.Range.From,
+                        ["to"] = each.Range.To,
+                    }),
                 }
             );
         else

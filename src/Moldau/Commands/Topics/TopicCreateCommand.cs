@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Checks;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -25,7 +26,7 @@ internal static class TopicCreateCommand
         Description = "The number of partitions. Default: num.partitions of the broker.",
         HelpName = "N",
     };
-    private static readonly Option<short?> Replication = new("--replication-factor", "-r")
+    public static readonly Option<short?> Replication = new("--replication-factor", "-r")
     {
         Description = "The number of replicas of each partition. Default: default.replication.factor of the broker.",
         HelpName = "N",
@@ -34,7 +35,6 @@ internal static class TopicCreateCommand
     {
         Description = "Set a configuration key; repeatable. 'moldau config docs --kind topic' lists the keys.",
         HelpName = "KEY=VALUE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<string?> Assignment = new("--assignment")
     {
@@ -100,13 +100,7 @@ internal static class TopicCreateCommand
     )
     {
         TopicMetadata topic = (await session.Admin.Topics.DescribeAsync([name], session.Cancellation))[0];
-        IReadOnlyList<ConfigEntry> entries =
-            configs.Count == 0
-                ? []
-                : await session.Admin.Configs.DescribeAsync(
-                    new ConfigResource(ConfigResourceType.Topic, name),
-                    cancellation: session.Cancellation
-                );
+        IReadOnlyList<ConfigEntry> entries = configs.Count == 0 ? [] : await DescribedTopic.ConfigsAsync(session, name);
         (string What, string Asked, string? Found)[] values =
         [
             ("the partition count", $"{assignment?.Count ?? session.Parsed.GetValue(Partitions)}", $"{topic.Partitions.Count}"),

@@ -63,12 +63,8 @@ internal static class TopicDescribeCommand
         return code;
     }
 
-    private static async Task<List<ConfigEntry>> OwnSettingsAsync(Session session, string topic)
-    {
-        var resource = new ConfigResource(ConfigResourceType.Topic, topic);
-        IReadOnlyList<ConfigEntry> all = await session.Admin.Configs.DescribeAsync(resource, cancellation: session.Cancellation);
-        return [.. all.Where(static entry => entry.Source == ConfigSource.DynamicTopic)];
-    }
+    private static async Task<List<ConfigEntry>> OwnSettingsAsync(Session session, string topic) =>
+        [.. (await DescribedTopic.ConfigsAsync(session, topic)).Where(static entry => entry.Source == ConfigSource.DynamicTopic)];
 
     private static void Write(TopicMetadata topic, Listing partitions, List<ConfigEntry> configs, TopicTier? tier)
     {

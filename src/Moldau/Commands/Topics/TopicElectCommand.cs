@@ -3,6 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -18,12 +19,6 @@ internal static class TopicElectCommand
         Description = "The topic. Default: all topics.",
         Arity = ArgumentArity.ZeroOrOne,
     };
-    private static readonly Option<int[]> Partitions = new("--partition", "-p")
-    {
-        Description = "Only this partition; repeatable.",
-        HelpName = "N",
-        DefaultValueFactory = static _ => [],
-    };
     private static readonly Option<bool> Unclean = new("--unclean")
     {
         Description =
@@ -36,7 +31,7 @@ internal static class TopicElectCommand
                 new Command("elect", "Elect the preferred leader (the first replica) of partitions.")
                 {
                     Name,
-                    Partitions,
+                    PartitionArguments.Numbers,
                     Unclean,
                     DryRun.Option,
                 },
@@ -46,7 +41,7 @@ internal static class TopicElectCommand
 
     private static async Task<int> RunAsync(Session session)
     {
-        int[] numbers = session.Parsed.GetValue(Partitions)!;
+        int[] numbers = session.Parsed.GetValue(PartitionArguments.Numbers)!;
         string? topic = session.Parsed.GetValue(Name);
         if (topic is null && numbers.Length > 0)
             throw new UsageException("--partition needs a topic");
@@ -113,10 +108,8 @@ internal static class TopicElectCommand
         if (named is null)
             await Visibility.RequireTopicsAsync(session);
         HashSet<TopicPartition>? wanted = named?.ToHashSet();
-        return from topic in await session.Admin.Topics.ListAsync(session.Cancellation)
-            from each in topic.Partitions
-            let name = new TopicPartition(topic.Name, each.Number)
-            where each.LeaderId < 0 && wanted?.Contains(name) != false
-            select new PartitionResult(name, ErrorCode.None, null);
+        return from each in DescribedTopic.PartitionsOf(await session.Admin.Topics.ListAsync(session.Cancellation))
+            where each.State.LeaderId < 0 && wanted?.Contains(each.Id) != false
+            select new PartitionResult(each.Id, ErrorCode.None, null);
     }
 }

@@ -44,14 +44,12 @@ internal static class TopicListCommand
             );
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine(
-                names.Length > 0
-                    ? "There are no such topics that you may see."
-                    : "There are no topics that you may see. To create one: moldau topic create NAME"
-            );
-        else
-            listing.Write(session.Json);
+        listing.Write(
+            session.Json,
+            ifEmpty: names.Length > 0
+                ? "There are no such topics that you may see."
+                : "There are no topics that you may see. To create one: moldau topic create NAME"
+        );
         return ExitCode.Success;
     }
 }

@@ -17,12 +17,6 @@ namespace Moldau.Commands.Topics;
 internal static class TopicMoveCommand
 {
     private static readonly Argument<string> Name = new("NAME") { Description = "The topic." };
-    private static readonly Option<int[]> Partitions = new("--partition", "-p")
-    {
-        Description = "Only this partition; repeatable.",
-        HelpName = "N",
-        DefaultValueFactory = static _ => [],
-    };
     private static readonly Option<string?> Replicas = new("--replicas", "-r")
     {
         Description =
@@ -39,7 +33,7 @@ internal static class TopicMoveCommand
                 new Command("move", "Reassign partitions to other brokers. 'moldau topic moves' shows the progress.")
                 {
                     Name,
-                    Partitions,
+                    PartitionArguments.Numbers,
                     Replicas,
                     Cancel,
                     KeepFactor,
@@ -67,7 +61,7 @@ internal static class TopicMoveCommand
         if (given is null && waits)
             throw new UsageException("--wait and --throttle cannot be combined with --cancel");
         IReadOnlyList<int>? replicas = given is null ? null : ReadIds(given);
-        int[] numbers = session.Parsed.GetValue(Partitions)!;
+        int[] numbers = session.Parsed.GetValue(PartitionArguments.Numbers)!;
         IReadOnlyList<TopicPartition> partitions =
             numbers.Length > 0
                 ? [.. numbers.Distinct().Select(number => new TopicPartition(topic, number))]
@@ -155,7 +149,7 @@ internal static class TopicMoveCommand
         PlannedMove[] reduced = [.. request.Moves.Where(static move => move.To.Count < move.From.Count)];
         if (session.Parsed.GetValue(KeepFactor))
             return null;
-        if (replicas is [> 1 and var id] && (reduced.Length > 0 || !session.IsSpecified(Partitions)))
+        if (replicas is [> 1 and var id] && (reduced.Length > 0 || !session.IsSpecified(PartitionArguments.Numbers)))
             return $"--replicas takes broker ids: {id} means one replica of each partition, on broker {id}. "
                 + $"For {id} replicas, run: {ShellCommand.Of("topic alter", topic).With("--replication-factor", id)}";
         return reduced.Length == 0

@@ -33,10 +33,7 @@ internal static class TopicMovesCommand
             );
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("No partition is being moved.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "No partition is being moved.");
         return ExitCode.Success;
     }
 }

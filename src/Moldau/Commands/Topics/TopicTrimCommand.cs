@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Checks;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -127,11 +128,7 @@ internal static class TopicTrimCommand
             new("Error", "error")
         );
         int code = ExitCode.Success;
-        foreach (
-            ListedOffset each in results
-                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => each.Partition.Partition)
-        )
+        foreach (ListedOffset each in results.OrderBy(static each => each.Partition, TopicOrder.Partitions))
         {
             bool failed = each.Error != ErrorCode.None;
             listing.Add(
@@ -190,21 +187,7 @@ internal static class TopicTrimCommand
             return partitions.ToDictionary(static partition => partition, _ => offset);
         if (position.Spec == OffsetSpec.Latest)
             return partitions.ToDictionary(static partition => partition, _ => HighWatermark);
-        IReadOnlyList<ListedOffset> found = await session.Admin.Partitions.ListOffsetsAsync(
-            partitions,
-            position.Spec!.Value,
-            cancellation: session.Cancellation
-        );
-        return found.ToDictionary(
-            static each => each.Partition,
-            static each =>
-                each.Error == ErrorCode.None
-                    ? each.Offset
-                    : throw new Client.KafkaException(
-                        each.Error,
-                        $"offset of {each.Partition}: {AccessErrors.Explain(each.Error, ApiKey.ListOffsets)}"
-                    )
-        );
+        return await LogOffsets.ListAsync(session, partitions, position.Spec!.Value);
     }
 
     private static string Explain(ErrorCode error) =>

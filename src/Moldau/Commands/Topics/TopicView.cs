@@ -1,7 +1,5 @@
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
-using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Commands.Topics;
 
@@ -12,9 +10,7 @@ internal static class TopicView
     /// <exception cref="Client.KafkaException">The topic does not exist, or the user may not describe it or the cluster.</exception>
     public static async Task<ClusterView> ReadAsync(Session session, string topic)
     {
-        TopicMetadata found = (await session.Admin.Topics.DescribeAsync([topic], session.Cancellation))[0];
-        if (found.Error != ErrorCode.None)
-            throw new Client.KafkaException(found.Error, $"topic '{topic}': {AccessErrors.Explain(found.Error, ApiKey.Metadata)}");
+        TopicMetadata found = await DescribedTopic.FindAsync(session, topic);
         ClusterView view = await ClusterView.ReadVisibleAsync(session);
         // Another broker may have answered, which does not know a new topic yet.
         return view.Topics.Any(each => each.Name == topic) ? view : view with { Topics = [.. view.Topics, found] };

@@ -64,9 +64,11 @@ internal static class TransactionAbortCommand
             );
         if (!DryRun.IsRequested(session))
             await session.Admin.Transactions.AbortAsync(transaction, session.Cancellation);
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "aborted", "abort"));
-        report.Add($"transaction of producer {transaction.Producer.ProducerId} in {partition}", ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(
+            session.Json,
+            DryRun.Verb(session, "aborted", "abort"),
+            $"transaction of producer {transaction.Producer.ProducerId} in {partition}"
+        );
     }
 
     private static async Task<OpenTransaction> FindAsync(Session session, TopicPartition partition, long start)

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
@@ -70,19 +70,13 @@ internal static class TransactionFindHangingCommand
             );
         }
 
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no hanging transactions.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "There are no hanging transactions.");
         return ExitCode.Success;
     }
 
     private static async Task<List<TopicPartition>> AllAsync(Session session)
     {
         await Visibility.RequireTopicsAsync(session, Terminal.Warning);
-        List<TopicPartition> all = [];
-        foreach (TopicMetadata topic in await session.Admin.Topics.ListAsync(session.Cancellation))
-            all.AddRange(topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)));
-        return all;
+        return [.. DescribedTopic.PartitionsOf(await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static each => each.Id)];
     }
 }

@@ -13,13 +13,11 @@ internal static class TransactionListCommand
         Description =
             "Only transactional ids whose last transaction is in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort; repeatable.",
         HelpName = "STATE",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<long[]> Producers = new("--producer-id")
     {
         Description = "Only the transactional id of this producer; repeatable.",
         HelpName = "N",
-        DefaultValueFactory = static _ => [],
     };
     private static readonly Option<double?> Age = new("--older-than")
     {
@@ -56,10 +54,7 @@ internal static class TransactionListCommand
         );
         foreach (TransactionListing each in await session.Admin.Transactions.ListAsync(filter, session.Cancellation))
             listing.Add(each.Id, each.State, each.ProducerId, each.Coordinator);
-        if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no such transactions that you may see.");
-        else
-            listing.Write(session.Json);
+        listing.Write(session.Json, ifEmpty: "There are no such transactions that you may see.");
         return ExitCode.Success;
     }
 }

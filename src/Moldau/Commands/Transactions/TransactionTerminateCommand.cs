@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
-using Moldau.Protocol;
 
 namespace Moldau.Commands.Transactions;
 
@@ -25,8 +24,6 @@ internal static class TransactionTerminateCommand
         await LiveClients.WarnOfFencingAsync(session.Check, found.Id);
         if (!DryRun.IsRequested(session))
             await session.Admin.Transactions.TerminateAsync(found.Id, session.Cancellation);
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "terminated", "terminate"));
-        report.Add(found.Id, ErrorCode.None, null);
-        return report.Complete();
+        return ResultReport.Succeeded(session.Json, DryRun.Verb(session, "terminated", "terminate"), found.Id);
     }
 }

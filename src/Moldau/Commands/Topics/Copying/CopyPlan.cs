@@ -3,11 +3,11 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Commands.Topics.Copying;
 
@@ -45,9 +45,7 @@ internal sealed class CopyPlan
     /// <exception cref="KafkaException">The target has too few partitions, or records from elsewhere.</exception>
     public static async Task<CopyPlan> MakeAsync(Session session, KafkaClient client, string source, string target)
     {
-        TopicMetadata from = (await session.Admin.Topics.DescribeAsync([source], session.Cancellation))[0];
-        if (from.Error != ErrorCode.None)
-            throw new KafkaException(from.Error, $"topic '{source}': {AccessErrors.Explain(from.Error, ApiKey.Metadata)}");
+        TopicMetadata from = await DescribedTopic.FindAsync(session, source);
         string cluster = (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId;
         bool isToOther = cluster != (await client.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId;
         if (source == target && !isToOther)
@@ -99,16 +97,13 @@ internal sealed class CopyPlan
             each.Error != ErrorCode.None
         );
         if (refused is not null)
-            throw new KafkaException(
-                refused.Error,
-                $"the progress was not saved in group '{group}': {AccessErrors.Explain(refused.Error, ApiKey.OffsetCommit)}"
-            );
+            throw KafkaException.Of(refused.Error, $"the progress was not saved in group '{group}'", ApiKey.OffsetCommit);
     }
 
     private static PartitionCopy PartitionOf(string source, ListedOffset end, CommittedOffset? progress)
     {
         if (end.Error != ErrorCode.None)
-            throw new KafkaException(end.Error, $"{end.Partition}: {AccessErrors.Explain(end.Error, ApiKey.ListOffsets)}");
+            throw KafkaException.Of(end.Error, $"{end.Partition}", ApiKey.ListOffsets);
         long saved = 0;
         string[] parts = (progress?.Metadata ?? "").Split('/');
         bool isKnown = progress is null
@@ -134,10 +129,7 @@ internal sealed class CopyPlan
     {
         try
         {
-            IReadOnlyList<ConfigEntry> entries = await session.Admin.Configs.DescribeAsync(
-                new ConfigResource(ConfigResourceType.Topic, topic),
-                cancellation: session.Cancellation
-            );
+            IReadOnlyList<ConfigEntry> entries = await DescribedTopic.ConfigsAsync(session, topic);
             Dictionary<string, string> configs = entries
                 // Throttles name the brokers of the source.
                 .Where(static entry =>
@@ -173,7 +165,7 @@ internal sealed class CopyPlan
         if (existing.Error == ErrorCode.None)
             return existing.Partitions.Count;
         if (existing.Error != ErrorCode.UnknownTopicOrPartition)
-            throw new KafkaException(existing.Error, $"topic '{target}': {AccessErrors.Explain(existing.Error, ApiKey.Metadata)}");
+            throw KafkaException.Of(existing.Error, $"topic '{target}'", ApiKey.Metadata);
         Dictionary<string, string> configs = await ConfigsAsync(session, source.Name);
         (
             await client.Admin.Topics.CreateAsync(
