@@ -52,11 +52,8 @@ internal static class DiskAuditor
                 throw new BrokenPromiseException($"{directory}: the node was stopped, and the directory is not closed");
             FindingList findings = [];
             new DirectoryCheck(copy, directory, findings).Run(deep: true, static (_, _) => { });
-            if (findings.Exists(static finding => finding.IsDamage))
-            {
-                FileDamage damage = findings.Find(static finding => finding.IsDamage).Damage;
-                throw new BrokenPromiseException($"{damage}, after a stop in order");
-            }
+            if (findings.Find(static finding => finding.IsDamage) is { } found)
+                throw new BrokenPromiseException($"{found.Damage}, after a stop in order");
 
             foreach ((TopicPartition partition, long cleanedTo) in OffsetCheckpointFile.Read(copy, directory, OffsetCheckpointFile.Cleaner))
                 CheckCleaned(copy, $"{directory}/{partition}", cleanedTo);
