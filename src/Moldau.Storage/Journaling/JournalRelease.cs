@@ -5,8 +5,8 @@ using Moldau.Storage.Scheduling;
 namespace Moldau.Storage.Journaling;
 
 /// <summary>
-/// Flushes the logs of the ring in place, and then frees its full files. No append waits for this, so that it has the share of background
-/// work, unless it falls behind. Thread-safe.
+/// Flushes the logs of the ring in place, and then frees its full files. No append waits for this, so it begins with the share of background
+/// work, which grows with its <see cref="Urgency"/>. Thread-safe.
 /// </summary>
 internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) : BackgroundLoop(directory.Scheduler, "journal-release")
 {
@@ -33,10 +33,12 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) :
     /// <summary>Gets whether new frames have used half of their room, and the release has not ended.</summary>
     public bool IsBehind => isRunning && ring.FreshBytes >= Behind * RoomBytes;
 
-    /// <summary>Gets the part of their room that new frames have used; 1 if the release would keep records in the ring for too long.</summary>
+    /// <summary>
+    /// Gets the part of their room that new frames have used; 1 if they wait for room, or if records would stay in the ring for too long.
+    /// </summary>
     public double Urgency =>
         !isRunning ? 0
-        : directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2 ? 1
+        : directory.JournalRounds.IsHeld || directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2 ? 1
         : Math.Min(1, (double)ring.FreshBytes / RoomBytes);
 
     private bool GoesOn => !IsStopped && !directory.IsOffline;

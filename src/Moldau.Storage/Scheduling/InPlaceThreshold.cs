@@ -2,7 +2,7 @@ namespace Moldau.Storage.Scheduling;
 
 /// <summary>
 /// Decides from how many waiting bytes a log is flushed in place. The journal writes each byte twice, so while producers wait for it, a
-/// smaller threshold gets a trial. That lasts for as long as it carries more than the journal did. Pure; one thread observes.
+/// smaller threshold gets a trial. That goes on while it carries more than the journal did, until its turn ends. Pure; one thread observes.
 /// </summary>
 /// <remarks>
 /// A write waits for its slowest replica, so a trial gains nothing while the other replicas use their journals. A pause therefore ends at a
@@ -19,7 +19,7 @@ internal sealed class InPlaceThreshold
     // Frames gather so much only if their own bytes keep the volume busy.
     private const int LargeFrameBytes = 384 * 1024;
 
-    // A smaller gain may be noise. Writing each byte only once cannot explain a larger one, so the journal's rate is outdated.
+    // A gain below the first may be noise. One above the second is more than a single write can explain: the journal's rate is outdated.
     private const double GainMin = 1.05,
         GainMax = 2.2;
 
@@ -30,8 +30,8 @@ internal sealed class InPlaceThreshold
 
     private volatile bool isOnTrial;
     private (TimeSpan At, long Durable, long Dirty)? window;
-    private TimeSpan trialBegan,
-        longestTrial = ShortestTurn,
+    private TimeSpan? judgedSince;
+    private TimeSpan longestTrial = ShortestTurn,
         pause = ShortestTurn,
         pausedUntil;
     private long excessFrameBytes;
@@ -69,28 +69,34 @@ internal sealed class InPlaceThreshold
 
     private void Judge(TimeSpan now, TimeSpan timeOfDay, double seconds, long durable, long dirtied)
     {
-        // A byte that awaits its second write counts half. A trial really begins when it has made up for most such writes.
+        // A byte that awaits its second write counts half. A trial is not judged while it makes up for many such writes.
         double rate = (durable - dirtied / 2) / seconds;
         if (!isOnTrial)
-            (isOnTrial, trialBegan, journalRate) = (true, now, rate);
-        else if (-dirtied > durable / 2)
-            trialBegan = now;
-        else if (rate <= GainMin * journalRate || now - trialBegan >= (rate < GainMax * journalRate ? longestTrial : ShortestTurn))
-            EndTrial(now, timeOfDay);
+            BeginTrial(now, rate);
+        else if (-dirtied <= durable / 2)
+            JudgeTrial(now, timeOfDay, rate, lasted: now - (judgedSince ??= now));
+    }
+
+    private void BeginTrial(TimeSpan now, double rate)
+    {
+        // Old outcomes were those of another load.
+        if (now - pausedUntil > LongestTurn)
+            longestTrial = pause = ShortestTurn;
+        (isOnTrial, judgedSince, journalRate) = (true, null, rate);
     }
 
     // A window may have been atypical, and limits change. So the two thresholds take turns, which grow for the one that keeps winning.
-    private void EndTrial(TimeSpan now, TimeSpan timeOfDay)
+    private void JudgeTrial(TimeSpan now, TimeSpan timeOfDay, double rate, TimeSpan lasted)
     {
-        isOnTrial = false;
-        if (now - trialBegan >= ShortestTurn / 2)
-        {
-            (longestTrial, pause) = (Longer(longestTrial), ShortestTurn);
+        bool gains = rate > GainMin * journalRate,
+            wins = gains && rate < GainMax * journalRate;
+        if (gains && lasted < (wins ? longestTrial : ShortestTurn))
             return;
-        }
-
-        pausedUntil = now + pause - TimeSpan.FromTicks(timeOfDay.Ticks % pause.Ticks);
-        (longestTrial, pause) = (ShortestTurn, Longer(pause));
+        bool hasLost = lasted < ShortestTurn / 2;
+        isOnTrial = false;
+        pausedUntil = hasLost ? now + pause - TimeSpan.FromTicks(timeOfDay.Ticks % pause.Ticks) : now;
+        pause = hasLost ? Longer(pause) : ShortestTurn;
+        longestTrial = wins ? Longer(longestTrial) : ShortestTurn;
     }
 
     private static TimeSpan Longer(TimeSpan turn) => turn < LongestTurn ? 4 * turn : turn;

@@ -43,7 +43,7 @@ public sealed class InPlaceThresholdTests
     [Theory]
     [InlineData(30, 58, 87, 5)]
     [InlineData(200, 45, 25, 5)]
-    [InlineData(200, 400, 87, 80)]
+    [InlineData(200, 400, 87, 90)]
     public void It_is_given_up_when_the_load_falls_or_the_limits_change(double load, double journal, double inPlace, int seconds)
     {
         ShareInPlace(30, 200, 58, 87);
@@ -75,6 +75,29 @@ public sealed class InPlaceThresholdTests
         dirty = 2000e6;
 
         Assert.InRange(ShareInPlace(600, 200, 45, 25), 0.01, 0.1);
+    }
+
+    [Fact]
+    public void Releases_during_a_trial_do_not_prolong_it()
+    {
+        ShareInPlace(2, load: 30, journal: 15, inPlace: 25);
+        for (int i = 0; i < 30 / Step && threshold.IsOnTrial; i++)
+        {
+            (durable, dirty) = (durable + 25e6 * Step, i % 16 * 3e6);
+            Observe(isBehind: false);
+        }
+
+        Assert.False(threshold.IsOnTrial);
+    }
+
+    [Fact]
+    public void Earlier_wins_do_not_prolong_a_trial_for_a_new_load()
+    {
+        ShareInPlace(104, load: 200, journal: 58, inPlace: 87);
+        ShareInPlace(600, load: 1, journal: 58, inPlace: 87);
+        ShareInPlace(2, load: 30, journal: 15, inPlace: 25);
+
+        Assert.InRange(ShareInPlace(120, load: 30, journal: 45, inPlace: 25), 0.1, 0.25);
     }
 
     [Theory]
