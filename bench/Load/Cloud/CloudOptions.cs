@@ -38,7 +38,11 @@ internal sealed record CloudOptions
                 SoakMinutes = 20,
                 VolumeBytes = 3L << 30,
                 // By default, segments outlive their retention by up to six minutes, which these volumes have no room for.
-                Settings = Comparison.Settings.Add("log.retention.check.interval.ms", "5000").Add("log.segment.delete.delay.ms", "1000"),
+                Settings = Comparison
+                    .Settings.Add("log.retention.check.interval.ms", "5000")
+                    .Add("log.segment.delete.delay.ms", "1000")
+                    // Its limits are not slowed down: a second of flushes of 40 ms would count as ten seconds of 400 ms.
+                    .Add("moldau.demotion.enable", "false"),
             };
 
     public IReadOnlyList<CloudCell> Cells { get; init; } = [.. CloudCatalog.All.Where(static cell => cell.IsDefault)];

@@ -39,7 +39,6 @@ internal sealed class SoakRun
 
     public async Task<Reading[]> MeasureAsync()
     {
-        await GrowRingsAsync();
         await cluster.CreateAsync("events", Partitions, Sizes(MainShare / Partitions));
         await cluster.CreateAsync("states", SidePartitions, $"{Sizes(SideShare / SidePartitions)} cleanup.policy=compact");
         await cluster.CreateAsync("moved", SidePartitions, $"{Sizes(SideShare / SidePartitions)} replicas=2");
@@ -71,19 +70,6 @@ internal sealed class SoakRun
             new("reassignment, s", moveSeconds / slowness, IsFailure: double.IsNaN(moveSeconds)),
             .. SteadyCells.Costs(work, (sent[0]["records"] + sent[1]["records"] + sent[2]["records"] * 2 / 3) * CloudCluster.RecordBytes),
         ];
-    }
-
-    // A ring grows within two seconds of load. In slow motion that takes long enough for the last node to be demoted as slower than its peers.
-    private async Task GrowRingsAsync()
-    {
-        const int ManyPartitions = 200;
-        double records = cluster.Options.VolumeBytes / 24.0 / CloudCluster.RecordBytes;
-        await cluster.CreateAsync("warmup", ManyPartitions);
-        await cluster.ProduceAsync(
-            "warmup",
-            WarmupSeconds,
-            $"records={records} rate={slowness * bytesPerSecond / 2 / CloudCluster.RecordBytes}"
-        );
     }
 
     private string Sizes(double share) =>
