@@ -38,6 +38,12 @@ internal static class Limits
     /// <summary>The bytes of a large flush after which it reports progress: a tenth of a second at 5 MB/s.</summary>
     public const int ProgressBytes = 512 * 1024;
 
+    /// <summary>The bytes that a full batch with a limit of <see cref="OperationBytes"/> reaches.</summary>
+    public const int FullBatchBytes = 208 * 1024;
+
+    /// <summary>The backlog from which the threshold for flushes in place is halved.</summary>
+    public const int BusyBacklogBytes = 1024 * 1024;
+
     /// <summary>The size from which a frame of the journal takes no more entries.</summary>
     public const int JournalFrameBytes = 2 * 1024 * 1024;
 

@@ -33,6 +33,9 @@ public sealed record LogStoreOptions
     /// <summary>Gets <c>moldau.journal.bytes</c>: the largest journal of each directory; 0 flushes every log in place.</summary>
     public long JournalBytes { get; init; } = 512 * 1024 * 1024;
 
+    /// <summary>Gets <c>moldau.journal.threshold.bytes</c>: the waiting bytes from which a log is flushed in place.</summary>
+    public int JournalThresholdBytes { get; init; } = Limits.FullBatchBytes;
+
     /// <summary>Gets <c>moldau.journal.interval.ms</c>: the time between the frames of a journal with many logs; null for none.</summary>
     public int? JournalIntervalMs { get; init; }
 

@@ -19,6 +19,7 @@ internal static class StorageOptions
             WaitsForMetadata = true,
             FlushPolicy = node.Durability,
             JournalBytes = values.Get(MoldauKeys.JournalBytes),
+            JournalThresholdBytes = values.Get(MoldauKeys.JournalThresholdBytes),
             JournalIntervalMs = values.Get(MoldauKeys.JournalIntervalMs),
             DefaultConfig = TopicSettings.OfNode(node.FileValues()) with { IsTiered = hasTier },
             ThreadsPerDirectory = ThreadsPerDirectory(values),

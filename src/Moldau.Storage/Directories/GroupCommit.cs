@@ -17,7 +17,7 @@ internal sealed class GroupCommit(LogDirectory directory)
     private readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly FlushQueue metadata = new(directory.Io, $"metadata log in {directory.Path}", IoClass.Awaited),
         awaited = new(directory.Io, $"flushes in {directory.Path}", IoClass.Awaited),
-        onTrial = new(directory.Io, $"flushes in {directory.Path}", IoClass.Awaited) { SharesCommits = true },
+        medium = new(directory.Io, $"flushes in {directory.Path}", IoClass.Awaited) { SharesCommits = true },
         background = new(directory.Io, directory.BackgroundThreads, IoClass.Reassignment);
     private int workers;
     private bool closed;
@@ -58,7 +58,7 @@ internal sealed class GroupCommit(LogDirectory directory)
         FlushQueue queue =
             log.Owner.SpaceUse == SpaceUse.MetadataLog ? metadata
             : log.Asked == FlushScope.Rolled || log.Owner.IsCatchingUp ? background
-            : directory.Io.Threshold.IsOnTrial && LogWriteBack.DirtyBytes(log.Log) < InPlaceThreshold.UsualBytes ? onTrial
+            : !Journal.IsSmall(log.Log) && LogWriteBack.DirtyBytes(log.Log) < Limits.FullBatchBytes ? medium
             : awaited;
         // A log that somebody now waits for leaves its place in the background, which is then skipped.
         if (log.Queue != queue)
@@ -138,7 +138,7 @@ internal sealed class GroupCommit(LogDirectory directory)
     {
         if (directory.IsOffline)
             return;
-        if (queue == awaited || queue == onTrial)
+        if (queue == awaited || queue == medium)
             directory.Io.PartitionAwaited();
         try
         {

@@ -43,7 +43,7 @@ public sealed class LogDirectory
         Space = new VolumeSpace(store.Files, path);
         Io = new IoScheduler(this);
         Commits = new GroupCommit(this);
-        Journal = new Journal(this, store.Options.JournalBytes);
+        Journal = new Journal(this, store.Options);
         JournalRounds = new JournalRounds(this, store.Options);
         EarlyFlushes = new EarlyFlushes(store, this);
         Checkpoints = new OffsetCheckpoints(store, this);

@@ -20,6 +20,7 @@ internal sealed class Journal
     private const long InFlight = long.MaxValue;
 
     private readonly LogDirectory directory;
+    private readonly int threshold;
     private readonly JournalRing ring;
     private readonly JournalFrame frame = new();
     private readonly List<JournalCopy> copied = [];
@@ -35,10 +36,10 @@ internal sealed class Journal
         releases,
         checkpointedReleases;
 
-    public Journal(LogDirectory directory, long bytes)
+    public Journal(LogDirectory directory, LogStoreOptions options)
     {
-        this.directory = directory;
-        ring = new JournalRing(directory, bytes);
+        (this.directory, threshold) = (directory, options.JournalThresholdBytes);
+        ring = new JournalRing(directory, options.JournalBytes);
         Growth = new JournalGrowth(directory, ring);
         Release = new JournalRelease(directory, ring);
     }
@@ -71,6 +72,9 @@ internal sealed class Journal
     /// <summary>Gets whether a file has records, also void ones.</summary>
     public bool HasRecords => Array.Exists(ring.Files, static file => file.HasRecords);
 
+    // Many flushes share a commit of the file system. One write of half an operation then costs no more than two through the journal.
+    private int Threshold => directory.Io.Backlog.Bytes < Limits.BusyBacklogBytes ? threshold : threshold / 2;
+
     /// <summary>
     /// Returns whether entries are all that a log needs to be durable: nothing has changed in its folder but records, rolls and epochs.
     /// Indexes, aborted transactions and snapshots are rebuilt by recovery. Only a hint without the lock of the log.
@@ -82,10 +86,7 @@ internal sealed class Journal
     /// <summary>Returns whether a log has too little waiting for a flush in place. Nobody waits for one that catches up.</summary>
     public static bool IsSmall(LogState log) =>
         !log.Ticket.Owner.IsCatchingUp
-        && JournalCopy.BytesBetween(log.Segments, log.Flush.Durable, log.End) < log.Directory.Io.Threshold.Bytes;
-
-    /// <summary>Returns the bytes that the logs with entries still have to write in place.</summary>
-    public long DirtyBytes() => Logs().Sum(static log => LogWriteBack.DirtyBytes(log));
+        && JournalCopy.BytesBetween(log.Segments, log.Flush.Durable, log.End) < log.Directory.Journal.Threshold;
 
     /// <summary>Returns an incarnation for a log that no entry has had.</summary>
     public LogIncarnation NextIncarnation(LogState log) => new(ring.Id, Interlocked.Increment(ref incarnations), log.TopicId);

@@ -175,10 +175,7 @@ internal sealed class JournalRounds
         {
             await directory.Scheduler.RunInPlaceOn(thread, commit);
             if (frameBytes > 0)
-            {
                 directory.FlushTook(write.Completed(isOneWrite: true));
-                directory.Io.Threshold.Framed(frameBytes);
-            }
         }
         // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
         catch (IOException failure)

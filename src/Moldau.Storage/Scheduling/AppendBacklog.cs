@@ -10,7 +10,6 @@ public sealed class AppendBacklog(int bytesMax)
     private readonly Lock gate = new();
     private readonly Queue<(TaskCompletionSource Turn, long Bytes)> waiting = new();
     private long unflushed,
-        durable,
         reserved,
         waits;
     private int waitingCount;
@@ -30,9 +29,6 @@ public sealed class AppendBacklog(int bytesMax)
 
     /// <summary>Gets whether appends are refused, because they would wait for a volume that does not answer.</summary>
     internal bool Refuses => isStuck && Bytes >= bytesMax;
-
-    /// <summary>Gets all bytes that have become durable.</summary>
-    internal long DurableBytes => Volatile.Read(ref durable);
 
     private bool HasRoom => Bytes + Volatile.Read(ref reserved) < bytesMax;
 
@@ -66,7 +62,6 @@ public sealed class AppendBacklog(int bytesMax)
     internal void Remove(long bytes)
     {
         Interlocked.Add(ref unflushed, -bytes);
-        Interlocked.Add(ref durable, bytes);
         Admit();
     }
 

@@ -65,9 +65,6 @@ public sealed class IoScheduler
     /// </summary>
     public bool DelaysAppends => Backlog.IsFull || HasBlockedWrites || StalledFor > Recent;
 
-    /// <summary>Gets the waiting bytes from which a log is flushed in place.</summary>
-    internal InPlaceThreshold Threshold { get; } = new();
-
     /// <summary>Gets the rate of a long task: unlimited, unless the release is behind or writes of producers have just queued.</summary>
     internal long BackgroundBytesPerSecond =>
         !Yields || Now.Ticks >= Volatile.Read(ref pressedUntil) ? long.MaxValue
@@ -122,13 +119,6 @@ public sealed class IoScheduler
     {
         TimeSpan now = Now;
         bool isBehind = directory.Journal.Release.IsBehind;
-        Threshold.Observe(
-            now,
-            directory.Scheduler.Time.GetUtcNow().TimeOfDay,
-            Backlog.DurableBytes,
-            directory.Journal.DirtyBytes,
-            isBehind
-        );
         if (meter.Sample(now, isBehind || Backlog.IsFull) == true || isBehind)
             Volatile.Write(ref pressedUntil, (now + YieldTime).Ticks);
     }

@@ -52,9 +52,12 @@ public sealed class IoSchedulerTests : ILogListener
         });
 
     [Theory]
-    [InlineData(300, true)]
-    [InlineData(60, false)]
-    public void Small_appends_at_full_speed_are_written_once_only_where_that_carries_more(int iops, bool isOnce) =>
+    [InlineData(300, 14_000, Limits.FullBatchBytes, false)]
+    [InlineData(60, 14_000, Limits.FullBatchBytes, false)]
+    [InlineData(300, 14_000, 24 * 1024, true)]
+    [InlineData(300, 40_000, Limits.FullBatchBytes, true)]
+    [InlineData(60, 40_000, Limits.FullBatchBytes, true)]
+    public void Appends_at_full_speed_are_written_once_from_half_the_threshold(int iops, int bytes, int threshold, bool isOnce) =>
         Run(
             async () =>
             {
@@ -62,7 +65,7 @@ public sealed class IoSchedulerTests : ILogListener
                 PartitionLog[] logs = await Task.WhenAll(Enumerable.Range(0, 24).Select(i => CreateAsync($"t{i}")));
                 long endMs = store.NowMs + 18_000;
                 Task writing = Task.WhenAll(
-                    logs.SelectMany(log => Enumerable.Range(0, 4).Select(_ => WriteUntilAsync(log, 14_000, endMs)))
+                    logs.SelectMany(log => Enumerable.Range(0, 4).Select(_ => WriteUntilAsync(log, bytes, endMs)))
                 );
                 await store.Pass(TimeSpan.FromSeconds(10));
                 (long appended, long written) = (Directory.Activity.AppendedBytes, volume.Bytes);
@@ -71,10 +74,23 @@ public sealed class IoSchedulerTests : ILogListener
                 await writing;
 
                 Assert.InRange((double)written / appended, isOnce ? 0.9 : 1.5, isOnce ? 1.3 : 2.6);
-                Assert.InRange(appended / 8 / volume.BytesPerSecond, isOnce ? 0.6 : 0.25, 1);
+                Assert.InRange(appended / 8 / volume.BytesPerSecond, isOnce ? 0.5 : 0.25, 1);
             },
-            journalBytes: 16 << 20
+            journalBytes: 16 << 20,
+            threshold
         );
+
+    [Fact]
+    public void An_append_below_the_threshold_is_one_frame_while_the_backlog_is_short() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            long inPlace = log.State.Flush.InPlace.Offset;
+            await WriteAsync(log, 200_000);
+            Assert.Equal(inPlace, log.State.Flush.InPlace.Offset);
+            await WriteAsync(log, 220_000);
+            Assert.Equal(log.LogEndOffset.Value, log.State.Flush.InPlace.Offset);
+        });
 
     [Fact]
     public void The_release_gets_more_in_flight_before_it_is_behind() =>
@@ -289,14 +305,14 @@ public sealed class IoSchedulerTests : ILogListener
         read.Records.Region!.Value.File.Release();
     }
 
-    private void Run(Func<Task> scenario, int journalBytes = 512 << 20) =>
+    private void Run(Func<Task> scenario, int journalBytes = 512 << 20, int threshold = Limits.FullBatchBytes) =>
         SimulatedStore.Run(
             opened =>
             {
                 (store, opened.Logs.Listener, opened.Weather.FlushMax) = (opened, this, TimeSpan.FromMicroseconds(10));
                 return scenario();
             },
-            with: options => options with { JournalBytes = journalBytes },
+            with: options => options with { JournalBytes = journalBytes, JournalThresholdBytes = threshold },
             on: disk => disk.Volume = volume
         );
 

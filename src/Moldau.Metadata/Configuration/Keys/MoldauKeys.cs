@@ -39,6 +39,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<int> JournalThresholdBytes = Section.Int(
+        "moldau.journal.threshold.bytes",
+        208 * 1024,
+        ConfigRule.Between(4 * 1024, 256 * 1024),
+        Low(
+            ReadOnly,
+            "A partition with this many bytes to flush bypasses the journal, so that they are written only once. Half as many are enough while 1 MiB awaits a flush in its log directory. A lower value saves bandwidth, and costs I/O operations."
+        )
+    );
+
     public static readonly ConfigKey<int?> JournalIntervalMs = Section.OptionalInt(
         "moldau.journal.interval.ms",
         ConfigRule.Between(0, 50),
