@@ -17,7 +17,6 @@ internal sealed class GroupCommit(LogDirectory directory)
     private readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly FlushQueue metadata = new(directory.Io, $"metadata log in {directory.Path}", IoClass.Awaited),
         awaited = new(directory.Io, $"flushes in {directory.Path}", IoClass.Awaited),
-        medium = new(directory.Io, $"flushes in {directory.Path}", IoClass.Awaited) { SharesCommits = true },
         background = new(directory.Io, directory.BackgroundThreads, IoClass.Reassignment);
     private int workers;
     private bool closed;
@@ -58,7 +57,6 @@ internal sealed class GroupCommit(LogDirectory directory)
         FlushQueue queue =
             log.Owner.SpaceUse == SpaceUse.MetadataLog ? metadata
             : log.Asked == FlushScope.Rolled || log.Owner.IsCatchingUp ? background
-            : !Journal.IsSmall(log.Log) && LogWriteBack.DirtyBytes(log.Log) < Limits.FullBatchBytes ? medium
             : awaited;
         // A log that somebody now waits for leaves its place in the background, which is then skipped.
         if (log.Queue != queue)
@@ -122,7 +120,6 @@ internal sealed class GroupCommit(LogDirectory directory)
         lock (gate)
         {
             (queue.Running, queue.FlightBytes, flushed.Covered) = (queue.Running - 1, queue.FlightBytes - flushed.FlightBytes, null);
-            queue.IsEnding = queue.SharesCommits && queue.Running > 0;
             again = flushed.Asked is null ? null : Enqueue(flushed);
             next = TryTake(queue);
         }
@@ -138,7 +135,7 @@ internal sealed class GroupCommit(LogDirectory directory)
     {
         if (directory.IsOffline)
             return;
-        if (queue == awaited || queue == medium)
+        if (queue == awaited)
             directory.Io.PartitionAwaited();
         try
         {
@@ -201,12 +198,7 @@ internal sealed class GroupCommit(LogDirectory directory)
     {
         public string Threads => threads;
 
-        /// <summary>Gets whether logs wait from the end of one flush until all have ended. They then need fewer and larger writes.</summary>
-        public bool SharesCommits { get; init; }
-
-        public bool IsEnding { get; set; }
-
-        public bool HasRoom => !IsEnding && io.ShareOf(work) is var share && Running < share.Flushes && FlightBytes < share.Bytes;
+        public bool HasRoom => io.ShareOf(work) is var share && Running < share.Flushes && FlightBytes < share.Bytes;
 
         public int PieceBytes => io.ShareOf(work).Bytes * 3 / 4;
 

@@ -72,7 +72,7 @@ internal sealed class Journal
     /// <summary>Gets whether a file has records, also void ones.</summary>
     public bool HasRecords => Array.Exists(ring.Files, static file => file.HasRecords);
 
-    // Many flushes share a commit of the file system. One write of half an operation then costs no more than two through the journal.
+    // The flushes of a busy directory share commits. A write of half an operation then costs no more than two writes through the journal.
     private int Threshold => directory.Io.Backlog.Bytes < Limits.BusyBacklogBytes ? threshold : threshold / 2;
 
     /// <summary>
