@@ -193,10 +193,11 @@ public class SharedServer {
     /** Returns a running broker of this cluster, preferably this one. */
     SharedServer anyBroker() {
         if (isBroker() && process.running()) return this;
-        return STARTED.stream()
-            .filter(server -> server.isBroker() && server.process.running() && server.clusterId().equals(clusterId()))
-            .findFirst()
-            .orElseThrow(() -> new IllegalStateException("no broker of the cluster runs"));
+        return runningBrokers().findFirst().orElseThrow(() -> new IllegalStateException("no broker of the cluster runs"));
+    }
+
+    private Stream<SharedServer> runningBrokers() {
+        return STARTED.stream().filter(server -> server.isBroker() && server.process.running() && server.clusterId().equals(clusterId()));
     }
 
     Map<String, Integer> portsOf(int id) {
@@ -207,10 +208,13 @@ public class SharedServer {
             .orElse(Map.of());
     }
 
+    /** Returns the topics that any broker knows. Tests expect the controller's view, and a single broker may lag behind it. */
     Map<String, Uuid> topicIds() {
-        MetadataResponse response = anyBroker().wire.ask(MetadataRequest.Builder.allTopics());
         Map<String, Uuid> ids = new HashMap<>();
-        if (response != null) response.data().topics().forEach(topic -> ids.put(topic.name(), topic.topicId()));
+        runningBrokers().forEach(broker -> {
+            MetadataResponse response = broker.wire.ask(MetadataRequest.Builder.allTopics());
+            if (response != null) response.data().topics().forEach(topic -> ids.put(topic.name(), topic.topicId()));
+        });
         return ids;
     }
 
