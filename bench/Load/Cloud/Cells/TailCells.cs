@@ -22,10 +22,13 @@ internal static class TailCells
     /// <summary>Produces while all partitions reach <c>segment.ms</c> within a second.</summary>
     public static async Task<Reading[]> RollAsync(CloudCluster cluster)
     {
-        const int SegmentSeconds = 40;
+        const int SegmentSeconds = 40,
+            Seconds = 76;
         await CreateAsync(cluster, "rolling", 1000, $"segment.ms={1000 * SegmentSeconds}");
-        var sent = await cluster.ProduceAsync("rolling", 1.9 * SegmentSeconds, "rate=3000 skip=5");
-        return [new("longest wait, ms", sent["p100"]), new("p99 ms", sent["p99"])];
+        VolumeCounts before = cluster.Counts;
+        var sent = await cluster.ProduceAsync("rolling", Seconds, "rate=3000 skip=5");
+        VolumeCounts work = cluster.Counts.Since(before);
+        return [new("longest wait, ms", sent["p100"]), new("p99 ms", sent["p99"]), new("writes per second", work.Writes / Seconds)];
     }
 
     /// <summary>Kills the leader of all partitions while its successor lacks records that the third replica has.</summary>
