@@ -64,9 +64,7 @@ public sealed class IoSchedulerTests : ILogListener
                 volume.Iops = iops;
                 PartitionLog[] logs = await Task.WhenAll(Enumerable.Range(0, 24).Select(i => CreateAsync($"t{i}")));
                 long endMs = store.NowMs + 18_000;
-                Task writing = Task.WhenAll(
-                    logs.SelectMany(log => Enumerable.Range(0, 4).Select(_ => WriteUntilAsync(log, bytes, endMs)))
-                );
+                Task writing = Task.WhenAll(logs.SelectMany(log => Enumerable.Range(0, 4).Select(_ => WriteUntilAsync(log, bytes, endMs))));
                 await store.Pass(TimeSpan.FromSeconds(10));
                 (long appended, long written) = (Directory.Activity.AppendedBytes, volume.Bytes);
                 await store.Pass(TimeSpan.FromSeconds(8));
