@@ -68,7 +68,8 @@ models() {
   holds replication CRASHES=2
   holds replication CRASHES=2 MIN_ISR=1
   holds replication CRASHES=0 RECORDS=2 LAGGING=1
-  holds replication CRASHES=0 ELECTIONS=2
+  holds replication ELECTIONS=2
+  holds replication ELECTIONS=2 MIN_ISR=1
   holds quorum RECORDS=2
 }
 
@@ -85,6 +86,7 @@ bugs() {
   finds replication BUG_NO_COMPARISON=1
   finds replication BUG_NO_LATE_COMPARISON=1
   finds replication BUG_ONLY_COMMITTED=1
+  finds replication BUG_STALE_FOLLOWER_FIRST=1 ELECTIONS=2
   finds replication BUG_LOSS_STAYS_ELIGIBLE=1 CRASHES=2
   finds replication BUG_NO_HOLD=1 MIN_ISR=1 CRASHES=2
   local bug

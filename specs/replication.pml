@@ -44,7 +44,7 @@ byte committed, servedEpoch = 1, crashes, damaged = NONE;
 bit wasNoticed, isExcused;
 
 /* Temporary values. Each step clears them, so that they do not multiply the states. */
-byte i, rank, lowest, answering, holders, target, isDone;
+byte i, lowest, answering, holders, target, isDone;
 
 #define RUNS(r) (b[r].phase == Running)
 #define LEADS(r) (RUNS(r) && b[r].knownLeader == r)
@@ -225,31 +225,38 @@ inline start(r) {
 }
 
 #define UP ((b[0].phase != Down) | (b[1].phase != Down) << 1 | (b[2].phase != Down) << 2)
-#define RANK(r, s) (s == leader -> 0 : (IN(s, b[r].eligibleBefore) -> 1 : 2))
+
+/* ComparedReplica.RankOf and TailDecision.RankOf. The loss of a leader raises no epoch here, so it counts as one more. */
+#define BEST_RANK(r, s) (s == leader -> 0 : (IN(s, b[r].eligibleBefore) -> 1 : 2))
+#define KNOWS_LEADER(s) (!RUNS(s) || (b[s].knownEpoch == epoch && b[s].knownLeader == leader))
+#define BEHIND(known) (epoch + (leader == NONE) - (known))
+#define BEHIND_BY(r, s) \
+    (LEADS(s) || IN(s, b[r].eligibleBefore) -> (KNOWS_LEADER(s) -> 0 : BEHIND(b[s].knownEpoch)) : BEHIND(RECORD(b[s].log, END(r))))
+#define RANK(r, s) (BUG_STALE_FOLLOWER_FIRST || !BEHIND_BY(r, s) -> BEST_RANK(r, s) : 2 * BEHIND_BY(r, s) + 1 + !LEADS(s))
 
 /* Prospect.LastPresent: no other replica is sure to be elected first. */
 #define IS_LAST(r) (IS_CANDIDATE(r) && !WITHOUT(elr | (isr & UP), r))
 
-/* TailDecision: replica r takes what continues its log from replica s. A running leader answers for all replicas. */
+#define ANSWERS_FOR_ALL(s) (LEADS(s) && KNOWS_LEADER(s))
+
+/* TailDecision: replica r takes what continues its log from replica s. */
 inline ask(r, s) {
-    isDone = LEADS(s) && b[s].knownEpoch == epoch;
     if
-    :: IS_PREFIX(b[r].log, b[s].log) ->
-        lowest = (isDone && BUG_ONLY_COMMITTED -> MAX(b[s].highWatermark, EPOCH_START(s)) : END(s));
+    :: !isDone && IN(s, UP) && IS_PREFIX(b[r].log, b[s].log) ->
+        lowest = (ANSWERS_FOR_ALL(s) && BUG_ONLY_COMMITTED -> MAX(b[s].highWatermark, EPOCH_START(s)) : END(s));
         b[r].flushed = MAX(END(r), lowest); b[r].log = PREFIX(b[s].log, b[r].flushed)
     :: else
-    fi
+    fi;
+    isDone = isDone || ANSWERS_FOR_ALL(s)
 }
 
-/* TailRecovery: a candidate asks the leader, then the eligible replicas, then the rest. `first` breaks ties. */
+/* TailRecovery: a candidate asks the others in the order of their ranks. `first` breaks ties. */
 inline askAll(r, first) {
-    for (rank : 0 .. 5) {
-        answering = (rank % 2 -> 3 - r - first : first);
-        if
-        :: !isDone && IN(answering, UP) && RANK(r, answering) == rank / 2 -> ask(r, answering)
-        :: else
-        fi
-    }
+    answering = 3 - r - first;
+    answering = (RANK(r, answering) < RANK(r, first) -> answering : first);
+    ask(r, answering);
+    answering = 3 - r - answering;
+    ask(r, answering)
 }
 
 inline completeTail(r, first) {
@@ -296,7 +303,7 @@ inline release(r, first) {
 #define AGREES(f, l) (!IN(f, ASKED(l)) || (RUNS(f) && b[f].knownEpoch <= b[l].knownEpoch))
 #define IS_CONFIRMED(l) (LEADS(l) && (HAS_MIN_ISR(l) || BUG_CONFIRM_BELOW_MIN_ISR) && AGREES(0, l) && AGREES(1, l) && AGREES(2, l))
 
-#define CLEAR i = 0; rank = 0; lowest = 0; answering = 0; holders = 0; target = 0; isDone = 0
+#define CLEAR i = 0; lowest = 0; answering = 0; holders = 0; target = 0; isDone = 0
 #define STEP(action) :: d_step { action; printf(#action); printf("\n"); CLEAR }
 #define PAIR(r, s) \
     STEP(copy(r, s)) STEP(fetch(r, s)) STEP(proposeWithout(r, s)) \

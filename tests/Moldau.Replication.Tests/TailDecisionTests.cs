@@ -86,6 +86,25 @@ public sealed class TailDecisionTests
             Assert.True(action != TailAction.Finish || answer.LeadsIn >= epoch);
         });
 
+    [Fact]
+    public void Replicas_rank_by_the_epoch_in_which_they_have_all_committed_records_and_then_leaders_first()
+    {
+        TailAnswer[] current = [new() { LeadsIn = Epoch }, new() { IsEligible = true, FollowsIn = Epoch + 1 }, new() { IsEligible = true }],
+            outdated =
+
+            [
+                new() { LeadsIn = Epoch - 1, FirstEpoch = 0 },
+                new() { IsEligible = true, FollowsIn = Epoch - 1 },
+                new() { IsEligible = true, LeadsIn = Epoch - 2 },
+                new() { FollowsIn = Epoch, FirstEpoch = Epoch - 2 },
+            ];
+
+        Assert.All(current, static answer => Assert.Equal(0, RankOf(answer)));
+        Assert.Equal([3, 4, 5, 6], outdated.Select(RankOf));
+
+        static int RankOf(TailAnswer answer) => TailDecision.RankOf(new TailFacts { LeaderEpoch = Epoch }, answer);
+    }
+
     private static string? FindWrongStep(TailFacts log, TailAnswer answer, TailVerdict verdict) =>
         verdict.Action switch
         {

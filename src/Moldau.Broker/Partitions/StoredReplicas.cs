@@ -41,6 +41,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
 
+    /// <summary>Gets the latest leader epoch that a replica knows which does not lead; null if its broker does not tell.</summary>
+    public LeaderEpoch? FollowsIn { get; init; }
+
     /// <summary>Gets the log end offset of a replica that leads; null if its broker does not tell.</summary>
     public long? LeaderEnd { get; init; }
 
@@ -157,10 +160,14 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
     private ReplicaRecords Result(PartitionLog log, ErrorCode error)
     {
         var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark) { StartEpoch = log.StartEpoch };
-        (LeaderEpoch Epoch, int InSyncSince)? leading = hosted.Find(log.TopicId, log.Partition.Partition)?.Leading;
+        IPartition? partition = hosted.Find(log.TopicId, log.Partition.Partition);
+        LeaderEpoch? known = partition?.Leadership.Epoch
+            ?? (LeaderEpoch?)metadata.Image.Topics.Partition(log.TopicId, log.Partition.Partition)?.LeaderEpoch;
+        (LeaderEpoch Epoch, int InSyncSince)? leading = partition?.Leading;
         return result with
         {
             LeadsIn = leading?.Epoch,
+            FollowsIn = leading is null ? known : null,
             LeaderEnd = leading is null ? null : log.LogEndOffset.Value,
             InSyncSince = leading?.InSyncSince,
         };

@@ -113,6 +113,7 @@ internal sealed class ReplicaReader(LeaderConnection connection)
             LeaderEnd = partition is { ErrorCode: 0, CurrentLeader.LeaderId: >= 0, LastStableOffset: >= 0 and var logEnd } ? logEnd : null,
             Divergence = partition.DivergingEpoch is { EndOffset: >= 0 } end ? new EpochStart((LeaderEpoch)end.Epoch, end.EndOffset) : null,
             LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
+            FollowsIn = partition.CurrentLeader is { LeaderId: < 0, LeaderEpoch: >= 0 and var known } ? (LeaderEpoch)known : null,
             IsUncompared = partition.IsUncompared,
             InSyncSince = partition.InSyncSince,
             StartEpoch = partition.StartEpoch ?? -1,

@@ -47,6 +47,16 @@ public static class TailDecision
             : NothingMore;
     }
 
+    /// <summary>
+    /// Returns how outdated the records of a replica may be: 0 in the current leader epoch, and 3 or more in an earlier one. Within an
+    /// epoch, the leader ranks before its followers. It may still commit other records than theirs, with a fetch of this broker's last run.
+    /// </summary>
+    /// <remarks>A replica that cannot be elected may lack the records of an epoch that it knows, so the epoch of its records counts.</remarks>
+    public static int RankOf(in TailFacts log, in TailAnswer answer) =>
+        log.LeaderEpoch - (answer.LeadsIn ?? (answer.IsEligible ? answer.FollowsIn : answer.FirstEpoch)) is int behind and > 0
+            ? (2 * behind) + (answer.LeadsIn is null ? 2 : 1)
+            : 0;
+
     /// <summary>Returns whether the replica's log start offset is beyond the end of the log.</summary>
     public static bool BeginsLater(in TailFacts log, in TailAnswer answer) =>
         answer.IsInLog ? answer.From != log.End : answer.Outcome == ReadOutcome.OutOfRange && answer.LogStart > answer.From;

@@ -86,6 +86,9 @@ public readonly record struct TailAnswer
     /// <summary>Gets the epoch in which the replica leads; null if it does not.</summary>
     public int? LeadsIn { get; init; }
 
+    /// <summary>Gets the latest leader epoch that the replica knows if it does not lead; null if it does not tell.</summary>
+    public int? FollowsIn { get; init; }
+
     /// <summary>
     /// Gets the log end offset of a leader at its first answer; null if it does not tell. The last run of this broker may have fetched
     /// that far, and the leader may still commit records on the strength of that fetch.

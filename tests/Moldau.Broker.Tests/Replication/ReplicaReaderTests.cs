@@ -26,7 +26,7 @@ public sealed class ReplicaReaderTests
             Assert.Equal(["uncommitted"], Batches.Values(new RecordBytes(follower.Records)));
             Assert.Equal(follower.Records.ToArray(), leader.Records.ToArray());
             Assert.Equal((ErrorCode.None, 0, 1, (LeaderEpoch)0), (leader.Error, leader.LogStart, leader.HighWatermark, leader.LeadsIn));
-            Assert.Equal((ErrorCode.None, null), (follower.Error, follower.LeadsIn));
+            Assert.Equal((ErrorCode.None, null, (LeaderEpoch)0), (follower.Error, follower.LeadsIn, follower.FollowsIn));
         });
 
     [Fact]

@@ -94,6 +94,45 @@ public sealed class ModelCounterexampleTests
             Assert.Equal(["0", "1"], await plain.ReadAsync());
         });
 
+    // BUG_STALE_FOLLOWER_FIRST. Broker 1 is eligible and has a record of its own epoch. It still follows broker 2, which is deposed.
+    [Fact]
+    public void A_lost_record_is_regained_from_a_deposed_leader_although_its_follower_offers_another() =>
+        PlainCluster.Run(1, PlainCluster.WithOwnController, Settings, static async plain =>
+        {
+            SimulatedNetwork network = plain.World.Network;
+            long before = plain[3].Host.Disk.FileLength(Segment);
+            network.Block(plain[1].Host, plain[2].Host);
+            network.Block(plain[1].Host, plain[3].Host);
+            Assert.Equal(ErrorCode.None, await plain.ProduceAsync(1, acks: 1, 9));
+            await plain.ElectAsync(2, 3, 1);
+            await plain.PassAsync(0.2);
+            Task<ErrorCode> write = plain.ProduceAsync(2, acks: -1, 1);
+            await plain.UntilAsync(3, () => plain[3].Host.Disk.FileLength(Segment) > before);
+
+            // Brokers 2 and 1 are fenced in this order, and hear of that neither from the controller nor from broker 3.
+            foreach (SimulatedNode node in (SimulatedNode[])[plain[2], plain[1]])
+            {
+                network.Block(node.Host, plain[3].Host, SimulatedNode.Port);
+                network.Reject(node.Host, plain[4].Host);
+                await plain.PassAsync(2);
+            }
+
+            await plain.UntilAsync(5, () => plain.Partition is { Isr: [3], Elr: [1] });
+            bool isCompared = false;
+            plain[3].Reports.Logged = (name, _) => isCompared |= name == "TailsCompared";
+            plain[3].Host.Kill();
+            plain[3].Host.Disk.Damage.Shorten(Segment, before);
+            network.Unblock(plain[1].Host, plain[3].Host);
+            await plain.UntilAsync(5, () => isCompared);
+            Assert.False(write.IsCompleted);
+            network.Unblock(plain[1].Host, plain[2].Host);
+            Assert.Equal(ErrorCode.None, await write);
+
+            network.Heal();
+            await plain.UntilAsync(60, () => plain.Partition is { Leader: 3, Isr.Length: 3 });
+            Assert.Equal(["0", "1"], await plain.ReadAsync());
+        });
+
     // Broker 2 lacks the record 1. Both followers run, and cannot reach the leader.
     private static async Task LeaveOnlyLeaderInSyncAsync(PlainCluster plain)
     {

@@ -8,7 +8,8 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Answers a Fetch with replica id -3, which reads any replica up to its log end, as in Apache Kafka. Brokers use it to compare and repair
-/// their logs. It does not wait, has no session and ignores the current leader epoch. A replica that leads names itself as the current leader.
+/// their logs. It does not wait, has no session and ignores the current leader epoch. The answer has the leader epoch that the replica
+/// knows, and names a current leader only if the replica itself leads.
 /// </summary>
 internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
 {
@@ -69,7 +70,7 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
         partition.IsUncompared = read.IsUncompared is true;
         partition.InSyncSince = read.InSyncSince;
         partition.StartEpoch = read.StartEpoch >= 0 ? read.StartEpoch : null;
-        if (read.LeadsIn is { } epoch)
-            (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (nodeId, epoch);
+        if ((read.LeadsIn ?? read.FollowsIn) is { } epoch)
+            (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (read.LeadsIn is null ? -1 : nodeId, epoch);
     }
 }

@@ -8,12 +8,12 @@ namespace Moldau.Broker.Recovery.Tails;
 
 /// <summary>Represents a replica of this broker while the other replicas of its partition are asked about it. One task changes it.</summary>
 /// <remarks>
-/// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
-/// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
-/// does not matter. Any other replica may end with records that the committed ones have replaced.
+/// The first records that continue a log keep all others out, so the order matters (docs/design/crash-recovery.md#whose-records-count).
+/// The leader is asked first, then the replicas that may be elected, then the others. An answer can only move a broker further back.
 /// </remarks>
 internal abstract class ComparedReplica
 {
+    private readonly Dictionary<int, int> ranks = [];
     private volatile int[] open = [];
 
     protected ComparedReplica(TopicPartition name, Uuid topicId, PartitionRegistration registration, IEnumerable<int> brokers)
@@ -96,12 +96,22 @@ internal abstract class ComparedReplica
             DivergesAt = read.Divergence?.StartOffset,
             IsEligible = IsEligible(broker),
             LeadsIn = read.LeadsIn?.Value,
+            FollowsIn = read.FollowsIn?.Value,
             LeaderEnd = read.LeaderEnd,
         };
 
+    /// <summary>Records <see cref="TailDecision.RankOf"/> of a broker's latest answer.</summary>
+    protected void Rank(int broker, int rank)
+    {
+        ranks[broker] = rank;
+        Reopen([]);
+    }
+
     protected void Reopen(IEnumerable<int> brokers) => open = [.. open.Union(brokers).OrderBy(RankOf)];
 
-    private int RankOf(int broker) =>
+    private int RankOf(int broker) => Math.Max(BestRankOf(broker), ranks.GetValueOrDefault(broker));
+
+    private int BestRankOf(int broker) =>
         broker == Registration.Leader ? 0
         : Registration.IsCandidate(broker) ? 1
         : 2;

@@ -135,6 +135,13 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         };
     }
 
+    /// <summary>Ranks a broker by the records that it offers, and returns whether it is still its turn.</summary>
+    public bool StaysDue(int broker, in ReplicaRecords offer)
+    {
+        Rank(broker, TailDecision.RankOf(Facts, AnswerOf(broker, Log.LogEndOffset, offer)));
+        return IsDue(broker);
+    }
+
     /// <summary>Records what a verdict has shown to be committed, and how the broker is asked next.</summary>
     public void Note(int broker, in TailVerdict verdict, in ReplicaRecords read)
     {

@@ -103,6 +103,8 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             if (await question.Answer is not { } answer)
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
             (TailVerdict verdict, ReplicaRecords read) = await JudgeAsync(source.Broker, next.From, answer);
+            if (verdict.Action == TailAction.Append && !tail.StaysDue(source.Broker, read))
+                break;
             if (verdict.Action == TailAction.Append)
                 verdict = verdict with { Action = await CheckHistoryAsync(source, read, cancellation) };
             if (CarryOut(verdict, source, read) is { } result)
