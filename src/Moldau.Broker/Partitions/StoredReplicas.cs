@@ -96,6 +96,56 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
             return new ReplicaRecords(ErrorCode.InconsistentTopicId);
         if (log.Directory.IsOffline || log.IsBlocked)
             return new ReplicaRecords(ErrorCode.KafkaStorageError);
+        // Before the records: those that a follower has in one epoch may be truncated in the next.
+        LeaderEpoch? known = KnownEpochOf(log);
+        ReplicaRecords read = await ReadAsync(log, range, atLeastOneBatch);
+        return hosted.Find(log.TopicId, log.Partition.Partition)?.Leading is { } leading && leading.Epoch == known
+            ? read with
+            {
+                LeadsIn = known,
+                LeaderEnd = log.LogEndOffset,
+                InSyncSince = leading.InSyncSince,
+            }
+            : read with
+            {
+                FollowsIn = known,
+            };
+    }
+
+    /// <summary>Reads validated batches of a log into memory. Blocking.</summary>
+    public static ReplicaRecords Copy(PartitionLog log, ReadRange range)
+    {
+        using PartitionRead read = LocalReads.ReadBlocking(log, range with { IsValidated = true });
+        try
+        {
+            return new ReplicaRecords(read.Error)
+            {
+                Records = read.Records.ToMemory(),
+                DamageEnd = read.Error == ErrorCode.CorruptMessage ? log.Damage.FirstOrDefault(each => each.To > range.From)?.To ?? -1 : -1,
+            };
+        }
+        catch (IOException)
+        {
+            // The log was truncated, or the disk has failed, which the region reports to its directory.
+            return new ReplicaRecords(ErrorCode.KafkaStorageError);
+        }
+    }
+
+    // Returns null if the log continues that of the reader (KIP-320, KIP-595).
+    private static ReplicaRecords? Compare(PartitionLog log, in ReplicaRange range)
+    {
+        if (range.LastEpoch < 0)
+            return null;
+        if (log.EndOffsetForEpoch((LeaderEpoch)range.LastEpoch) is not { } end || range.From < log.LogStartOffset)
+            return Result(log, ErrorCode.OffsetOutOfRange);
+        return end.Epoch >= range.LastEpoch && end.StartOffset >= range.From ? null : Result(log, ErrorCode.None) with { Divergence = end };
+    }
+
+    private static ReplicaRecords Result(PartitionLog log, ErrorCode error) =>
+        new(error, log.LogStartOffset, log.HighWatermark) { StartEpoch = log.StartEpoch };
+
+    private async ValueTask<ReplicaRecords> ReadAsync(PartitionLog log, ReplicaRange range, bool atLeastOneBatch)
+    {
         // The reader may lead before this log has filled its hole.
         ReadOnlyMemory<byte> cut = default;
         if (range.From >= log.LogEndOffset && log.HasBehindHole())
@@ -119,24 +169,9 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         return Compare(log, range) ?? Result(log, read.Error) with { Records = read.Records, DamageEnd = read.DamageEnd };
     }
 
-    /// <summary>Reads validated batches of a log into memory. Blocking.</summary>
-    public static ReplicaRecords Copy(PartitionLog log, ReadRange range)
-    {
-        using PartitionRead read = LocalReads.ReadBlocking(log, range with { IsValidated = true });
-        try
-        {
-            return new ReplicaRecords(read.Error)
-            {
-                Records = read.Records.ToMemory(),
-                DamageEnd = read.Error == ErrorCode.CorruptMessage ? log.Damage.FirstOrDefault(each => each.To > range.From)?.To ?? -1 : -1,
-            };
-        }
-        catch (IOException)
-        {
-            // The log was truncated, or the disk has failed, which the region reports to its directory.
-            return new ReplicaRecords(ErrorCode.KafkaStorageError);
-        }
-    }
+    private LeaderEpoch? KnownEpochOf(PartitionLog log) =>
+        hosted.Find(log.TopicId, log.Partition.Partition)?.Leadership.Epoch
+        ?? (LeaderEpoch?)metadata.Image.Topics.Partition(log.TopicId, log.Partition.Partition)?.LeaderEpoch;
 
     private bool IsLost(PartitionLog log, long offset) =>
         hosted.Find(log.TopicId, log.Partition.Partition)?.Damage.ErrorAt(offset) == ErrorCode.CorruptMessage;
@@ -146,30 +181,4 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
             .LogsWhere(static log => log.TopicId != Uuid.Zero)
             .DistinctBy(static log => log.TopicId)
             .ToDictionary(static log => log.TopicId, static log => log.Partition.Topic);
-
-    // Returns null if the log continues that of the reader (KIP-320, KIP-595).
-    private ReplicaRecords? Compare(PartitionLog log, in ReplicaRange range)
-    {
-        if (range.LastEpoch < 0)
-            return null;
-        if (log.EndOffsetForEpoch((LeaderEpoch)range.LastEpoch) is not { } end || range.From < log.LogStartOffset)
-            return Result(log, ErrorCode.OffsetOutOfRange);
-        return end.Epoch >= range.LastEpoch && end.StartOffset >= range.From ? null : Result(log, ErrorCode.None) with { Divergence = end };
-    }
-
-    private ReplicaRecords Result(PartitionLog log, ErrorCode error)
-    {
-        var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark) { StartEpoch = log.StartEpoch };
-        IPartition? partition = hosted.Find(log.TopicId, log.Partition.Partition);
-        LeaderEpoch? known = partition?.Leadership.Epoch
-            ?? (LeaderEpoch?)metadata.Image.Topics.Partition(log.TopicId, log.Partition.Partition)?.LeaderEpoch;
-        (LeaderEpoch Epoch, int InSyncSince)? leading = partition?.Leading;
-        return result with
-        {
-            LeadsIn = leading?.Epoch,
-            FollowsIn = leading is null ? known : null,
-            LeaderEnd = leading is null ? null : log.LogEndOffset.Value,
-            InSyncSince = leading?.InSyncSince,
-        };
-    }
 }

@@ -262,8 +262,7 @@ public sealed class SameRunSnapshotTests : TailScenario
             var tail = new LogTail(log, later, [2]);
             var answer = new ReplicaRecords(ErrorCode.None, LogStart: 0, highWatermark) { Divergence = new(tail.LastEpoch, 2) };
 
-            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, log.LogEndOffset, answer with { HadRoom = true }));
-            tail.Note(2, verdict, answer);
+            TailVerdict verdict = tail.Judge(2, tail.AnswerOf(2, log.LogEndOffset, answer with { HadRoom = true }));
 
             Assert.Equal((lacks ? TailAction.ReportLack : TailAction.Skip, lacks), (verdict.Action, tail.LacksCommitted));
         });

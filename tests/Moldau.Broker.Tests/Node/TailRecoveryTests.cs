@@ -350,8 +350,10 @@ public sealed class TailRecoveryTests : TailScenario
             ("moldau.journal.bytes", "0")
         );
 
-    [Fact]
-    public void A_broker_that_hangs_after_its_probe_does_not_keep_another_of_its_rank_from_being_asked() =>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_broker_that_hangs_after_its_probe_does_not_keep_the_records_of_another_from_being_copied(int unknownEpochs) =>
         Run(async () =>
         {
             await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
@@ -365,7 +367,7 @@ public sealed class TailRecoveryTests : TailScenario
                 Cluster.Machines[1].Pause();
 
                 var comparison = new TailComparison(node, sources, new TailLimits(node, isDamaged: false));
-                var tail = new LogTail(log, Registration(0), [2, 3]);
+                var tail = new LogTail(log, Registration(0) with { LeaderEpoch = Registration(0).LeaderEpoch + unknownEpochs }, [2, 3]);
                 await comparison.RunAsync([tail], CancellationToken.None);
                 Assert.Null(tail.Lack);
                 Assert.Equal(["00", "01", "02"], ValuesOf(log));
@@ -383,8 +385,7 @@ public sealed class TailRecoveryTests : TailScenario
             var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0), [2]);
 
             var answer = new ReplicaRecords(error, LogStart: 5, HighWatermark: 9);
-            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, tail.Log.LogEndOffset, answer with { HadRoom = true }));
-            tail.Note(2, verdict, answer);
+            TailVerdict verdict = tail.Judge(2, tail.AnswerOf(2, tail.Log.LogEndOffset, answer with { HadRoom = true }));
 
             Assert.Equal((counts ? TailAction.ReportLack : TailAction.AskFromStart, counts), (verdict.Action, tail.LacksCommitted));
         });

@@ -9,7 +9,7 @@ namespace Moldau.Broker.Recovery.Tails;
 /// <summary>Represents a replica of this broker while the other replicas of its partition are asked about it. One task changes it.</summary>
 /// <remarks>
 /// The first records that continue a log keep all others out, so the order matters (docs/design/crash-recovery.md#whose-records-count).
-/// The leader is asked first, then the replicas that may be elected, then the others. An answer can only move a broker further back.
+/// The leader is asked first, then the replicas that may be elected, then the others. An outdated answer moves a broker further back.
 /// </remarks>
 internal abstract class ComparedReplica
 {
@@ -59,6 +59,10 @@ internal abstract class ComparedReplica
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public virtual bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+
+    /// <summary>Returns whether a broker has not answered yet, while another has and waits for its next turn.</summary>
+    public bool HoldsUpAnswer(int broker) =>
+        !ranks.ContainsKey(broker) && Array.Exists(open, each => ranks.ContainsKey(each) && !IsDue(each));
 
     /// <summary>
     /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.

@@ -135,24 +135,20 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         };
     }
 
-    /// <summary>Ranks a broker by the records that it offers, and returns whether it is still its turn.</summary>
-    public bool StaysDue(int broker, in ReplicaRecords offer)
-    {
-        Rank(broker, TailDecision.RankOf(Facts, AnswerOf(broker, Log.LogEndOffset, offer)));
-        return IsDue(broker);
-    }
-
-    /// <summary>Records what a verdict has shown to be committed, and how the broker is asked next.</summary>
-    public void Note(int broker, in TailVerdict verdict, in ReplicaRecords read)
+    /// <summary>Returns the verdict on an answer. Records what it shows to be committed, and when and how the broker is asked next.</summary>
+    public TailVerdict Judge(int broker, in TailAnswer answer)
     {
         Invariant.That(Open.Contains(broker));
+        TailVerdict verdict = TailDecision.Decide(Facts, answer);
         committedEnd = Math.Max(committedEnd, verdict.CommittedEnd);
-        if (read.LeadsIn == Epoch)
-            leaderEnd ??= read.LeaderEnd;
+        Rank(broker, TailDecision.RankOf(Facts, answer));
+        if (answer.LeadsIn == Epoch)
+            leaderEnd ??= answer.LeaderEnd;
         if (verdict.Action == TailAction.AskFromStart)
-            starts[broker] = read.LogStart;
-        if (verdict.Action == TailAction.AskWithoutEpoch)
+            starts[broker] = answer.LogStart;
+        if (verdict.Action == TailAction.AskWithoutEpoch && IsDue(broker))
             AskedWithoutEpoch = broker;
+        return verdict;
     }
 
     // Returns the offset from which all records are damaged.

@@ -97,13 +97,17 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             if (!await question.Answer.EndsWithinAsync(Turn, node.Scheduler))
             {
                 asked[source.Broker] = question;
-                return RepairRead.Unreachable("it has not answered yet");
+                // The time that is left is for copying from one that has answered.
+                return limits.Elapsed >= TailLimits.LongWait && tail.HoldsUpAnswer(source.Broker)
+                    ? Failed(new BrokerProblem(source.Broker, "no answer in time"))
+                    : RepairRead.Unreachable("it has not answered yet");
             }
 
             if (await question.Answer is not { } answer)
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
             (TailVerdict verdict, ReplicaRecords read) = await JudgeAsync(source.Broker, next.From, answer);
-            if (verdict.Action == TailAction.Append && !tail.StaysDue(source.Broker, read))
+            // An outdated replica is asked again after the others.
+            if (!tail.IsDue(source.Broker))
                 break;
             if (verdict.Action == TailAction.Append)
                 verdict = verdict with { Action = await CheckHistoryAsync(source, read, cancellation) };
@@ -118,8 +122,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     {
         bool beginsLater = TailDecision.BeginsLater(tail.Facts, tail.AnswerOf(broker, from, answer));
         ReplicaRecords read = beginsLater ? answer : await CompleteAsync(answer, broker);
-        TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(broker, from, read));
-        tail.Note(broker, verdict, read);
+        TailVerdict verdict = tail.Judge(broker, tail.AnswerOf(broker, from, read));
         if (beginsLater)
             return (verdict, read);
         if (read.Error == ErrorCode.CorruptMessage)
