@@ -21,6 +21,9 @@ public sealed class OpenSearchServer : IAsyncDisposable
     /// <summary>Gets the line with which to skip a test if OpenSearch is missing; null if it is here.</summary>
     public static string? Absence => Directory.Exists(Home) ? null : "OpenSearch is not installed: tests/install-tools.sh --long";
 
+    /// <summary>Gets the program <c>java</c> that comes with OpenSearch, of a JDK 21 or later.</summary>
+    public static string Java => Path.Join(Environment, "bin", "java");
+
     public string Url => $"http://127.0.0.1:{_port}";
 
     /// <exception cref="ProgramFailedException">It has ended, or does not serve in time.</exception>
@@ -68,7 +71,7 @@ public sealed class OpenSearchServer : IAsyncDisposable
             "-Ediscovery.type=single-node",
             "-Ecluster.routing.allocation.disk.threshold_enabled=false",
         ];
-        ProcessStartInfo start = new("sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, Path.Join(Environment, "bin", "java"), .. arguments])
+        ProcessStartInfo start = new("sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, Java, .. arguments])
         {
             WorkingDirectory = _folder,
         };

@@ -29,9 +29,8 @@ public sealed class JavaOracleTests
     {
         string? avro = PeerLocator.InShared("peers/debezium/avro");
         Assert.SkipWhen(avro is null || PeerLocator.Kafka is null, PeerLocator.AbsenceOf("peers/debezium/avro"));
-        // Java has changed its text of doubles and the size of copied maps in version 19.
-        string? java = Environment.GetEnvironmentVariable("MOLDAU_JAVA_21");
-        Assert.SkipWhen(java is null, "needs a JDK 21 or later: set MOLDAU_JAVA_21 to its program java");
+        // For its JDK: Java has changed its text of doubles and the size of copied maps in version 19.
+        Assert.SkipWhen(OpenSearchServer.Absence is not null, $"{OpenSearchServer.Absence}");
         string[] trials =
         [
             .. Enumerable
@@ -56,7 +55,7 @@ public sealed class JavaOracleTests
             ];
             (
                 await ChildProcess.RunAsync(
-                    ChildProcess.Describe(java!, arguments),
+                    ChildProcess.Describe(OpenSearchServer.Java, arguments),
                     timeout: TimeSpan.FromMinutes(10),
                     token: TestContext.Current.CancellationToken
                 )
