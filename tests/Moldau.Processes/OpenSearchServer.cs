@@ -71,10 +71,7 @@ public sealed class OpenSearchServer : IAsyncDisposable
             "-Ediscovery.type=single-node",
             "-Ecluster.routing.allocation.disk.threshold_enabled=false",
         ];
-        ProcessStartInfo start = new("sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, Java, .. arguments])
-        {
-            WorkingDirectory = _folder,
-        };
+        ProcessStartInfo start = new("sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, Java, .. arguments]) { WorkingDirectory = _folder };
         if (System.Environment.IsPrivilegedProcess)
             start.UserName = User;
         _process = Process.Start(start)!;

@@ -120,12 +120,20 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         Assert.Matches("nothing is stopped", await clusters.DoAsync(next));
         Assert.Matches("Gap +clicks-0: the source had deleted the offsets 2 to 4", await clusters.DoAsync("mirror status web"));
         Assert.Equal(
-            ["aborted_transactions 0", "failing_partitions 0", "lag_records 0", "lag_seconds", "lost_offsets 3", "stopped_partitions 0"],
+            [
+                "aborted_transactions 0",
+                "failing_partitions 0",
+                "lag_records 0",
+                "lag_seconds",
+                "lost_offsets 3",
+                "point_age_seconds",
+                "stopped_partitions 0",
+            ],
             from line in await clusters.ScrapeAsync()
             let series = Regex.Match(line, "^moldau_mirror_(.+){mirror=\"web\".*( .+)").Groups
             where series[0].Success
             orderby series[1].Value
-            select series[1].Value + (series[1].Value == "lag_seconds" ? "" : series[2].Value)
+            select series[1].Value + (series[1].Value.EndsWith("_seconds", StringComparison.Ordinal) ? "" : series[2].Value)
         );
 
         Finished shortened = (await clusters.RunAsync("mirror alter web --throttle 1M --delete-config retention.ms")).Succeeded();
