@@ -243,6 +243,8 @@ public sealed class OtherHistorySpreadTests
             cluster.Tamper(new(ApiKey.BrokerRegistration) { Asked = Downgrade });
             List<string> doubts = Doubts(cluster);
             await ElectFirstHistoryAsync(cluster);
+            // Until its directories no longer count as full, broker 1 would give up its leaderships to any replica that joins the ISR.
+            await cluster.PauseAsync(TimeSpan.FromMinutes(1));
             await cluster.StartAsync(2);
             await AssignAsync(cluster, 1, 2, 3);
 
