@@ -12,6 +12,8 @@ internal sealed class StartCell()
         [new("ms to the first record"), new("MB idle")]
     )
 {
+    public override FlushTier Tier => FlushTier.Defaults;
+
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
         await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier);
