@@ -30,6 +30,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     private readonly TlsHandshakes handshakes = new(parts);
     private readonly LoginLimits logins = new(parts);
     private volatile NetworkOptions? newest;
+    private volatile bool isStopped;
     private long accepted;
 
     /// <summary>Gets the open connections.</summary>
@@ -123,9 +124,6 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
             connection.Close();
         foreach (BackgroundLoop loop in loops)
             await loop.Idle;
-        // One may have been accepted meanwhile.
-        foreach (ClientConnection connection in connections.All())
-            connection.Close();
         parts.Metrics.Dispose();
     }
 
@@ -165,6 +163,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
 
     private void StopAccepting()
     {
+        isStopped = true;
         parts.Budget.Exhausted -= Stalled.MemoryIsShort;
         loops.ForEach(static loop => loop.StopAsync());
         foreach ((IListener listener, _) in listeners)
@@ -183,7 +182,8 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
             return false;
         }
 
-        if (!logins.TryBegin(connection))
+        // After adding it: either a stop finds the connection in the table, or the stop is seen here.
+        if (isStopped || !logins.TryBegin(connection))
         {
             connections.Remove(connection);
             connection.Close();
