@@ -28,7 +28,7 @@ internal sealed class EventLog(int node, TimeProvider time, ILogger logger)
         IReadOnlyList<EventLine> lines;
         IReadOnlyList<(EventKind, long)> lost;
         lock (gate)
-            (lines, lost) = (store.TakeDueLines(isLast ? NowMs + EventStore.LinePeriodMs : NowMs), store.TakeLost());
+            (lines, lost) = (store.TakeDueLines(NowMs, endsPeriod: isLast), store.TakeLost());
         foreach (EventLine line in lines)
             Write(line);
         foreach ((EventKind kind, long times) in lost)

@@ -45,14 +45,19 @@ public sealed class EventStore(int node)
     }
 
     /// <summary>Returns the lines for repeats that have waited for the end of their period.</summary>
-    public IReadOnlyList<EventLine> TakeDueLines(long nowMs) =>
+    /// <param name="nowMs">The time.</param>
+    /// <param name="endsPeriod">Whether all periods end now.</param>
+    public IReadOnlyList<EventLine> TakeDueLines(long nowMs, bool endsPeriod = false) =>
         [
             .. from shelf in shelves.Values
             from entry in shelf.Entries
             where entry.Unlogged > 0
-            let line = shelf.LineOf(entry, nowMs, 1)
+            let line = shelf.LineOf(entry, endsPeriod ? nowMs + LinePeriodMs : nowMs, 1)
             where line is not null
-            select line.Value,
+            select line.Value with
+            {
+                AgeMs = nowMs - entry.LastMs,
+            },
         ];
 
     /// <summary>Returns for each kind how many occurrences were dropped without a line since the last call.</summary>
@@ -158,7 +163,7 @@ public sealed class EventStore(int node)
                 return null;
             entry.Budget.Take(nowMs);
             budget.Take(nowMs);
-            var line = new EventLine(entry.Last, entry.Unlogged, nowMs - entry.LastMs);
+            var line = new EventLine(entry.Last, entry.Unlogged, AgeMs: 0);
             entry.Unlogged = 0;
             return line;
         }

@@ -24,6 +24,14 @@ public sealed class EventStoreTests
     }
 
     [Fact]
+    public void A_repeat_that_is_logged_before_the_end_of_its_period_has_its_real_age()
+    {
+        store.Add(Refused("t"), 1_000);
+        store.Add(Refused("t"), 2_000);
+        Assert.Equal(3_000, Assert.Single(store.TakeDueLines(5_000, endsPeriod: true)).AgeMs);
+    }
+
+    [Fact]
     public void Another_subject_or_client_or_a_long_pause_makes_another_event()
     {
         store.Add(Refused("t"), 0);
