@@ -48,10 +48,11 @@ export DOTNET_DbgEnableMiniDump=1 DOTNET_EnableCrashReportOnly=1 DOTNET_DbgMiniD
 # Tests run thousands of commands, and no debugger attaches to one.
 export DOTNET_EnableDiagnostics_Debugger=0 DOTNET_EnableDiagnostics_IPC=0
 
-# The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time. The compiler server is used also where
-# the environment turns it off: without it, each project starts the compiler and the analyzers again, which takes longer than most compile.
+# The tools end before profiles, a small heap and the optimization of rarely called methods pay off: this saves a quarter of the compiler's
+# time. The compiler server is used also where the environment turns it off: without it, each project starts the compiler and the analyzers
+# again, which takes longer than most compile.
 sdk() {
-  DOTNET_TieredPGO=0 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x4000000 \
+  DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=200 DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x10000000 \
     dotnet "$@" -c Release -v q --nologo -p:UseSharedCompilation=true
 }
 
@@ -144,7 +145,10 @@ run_job() {
   if [[ $project = tests/* ]]; then
     options+=(--long-running "$hang_seconds" --xunit-diagnostics on)
     case $part in
-      quick) select_quick "$name" ;;
+      quick)
+        # These runs last seconds, so only methods with thousands of calls are worth optimizing.
+        environment+=(DOTNET_TC_CallCountThreshold=2000)
+        select_quick "$name" ;;
       full) options+=(--filter-not-trait category=long) ;;
       *) select_long "$name" ;;
     esac
