@@ -39,10 +39,10 @@ public sealed class ChartTests
             | `memory-defaults` | MB under load | 3 | 1 |
             | `wide-full` | records/s | 5 | 1 |
             | `producer-perf` | MB/s | 6 | 1 |
-            | `librdkafka-keyed` | records/s | 1 | 7 |
 
             | figure | one Kafka broker | one Moldau node | ratio |
             | 2,000 records/s: cores | 40 | 1 | 0.025 |
+            | 100 records/s: end-to-end p50 ms | 1 | 7 | 7 |
             """;
 
         IEnumerable<string> texts = XElement.Parse(ResultsChart.Render(Header + Rows)).Elements().Select(static each => each.Value);

@@ -24,8 +24,8 @@ internal static class ResultsChart
         new("From the start to the first record", "`start`", "ms to the first record", "ms"),
         new("Memory under load, with the default heap", "`memory-defaults`", "MB under load", "MB"),
         new("CPU time at 2,000 records/s", "`everyday`", "2,000 records/s: cores", "cores"),
+        new("Median latency to a consumer at 100 records/s", "`everyday`", "100 records/s: end-to-end p50 ms", "ms"),
         new("24 producers of small batches, 500 partitions", "`wide-full`", "records/s", "records/s", IsMoreBetter: true),
-        new("One librdkafka producer, 500 partitions", "`librdkafka-keyed`", "records/s", "records/s", IsMoreBetter: true),
         new("One Java producer, one partition", "`producer-perf`", "MB/s", "MB/s", IsMoreBetter: true),
     ];
 
