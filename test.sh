@@ -140,7 +140,7 @@ run_job() {
   local name=${project##*/} file=$logs/${project##*/}-$part
   mkdir "$file.taken" 2>/dev/null || return 0
 
-  local environment=(env) options=(--output Detailed --no-progress --no-ansi)
+  local environment=(env) options=(--output Detailed --progress off --no-ansi)
   if has_culture "$job"; then environment+=(MOLDAU_CULTURE=tr-TR DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=0); fi
   if [[ $project = tests/* ]]; then
     options+=(--long-running "$hang_seconds" --xunit-diagnostics on)
@@ -159,7 +159,7 @@ run_job() {
   # In the foreground, so that Ctrl+C ends it. The shell only records the process id for the watchdog.
   local TIMEFORMAT='%U %S'
   # shellcheck disable=SC2016
-  { time sh -c 'echo $$ >"$0" && exec "$@"' "$file.pid" "${environment[@]}" nice -n "$priority" "$project/bin/Release/net10.0/$name" \
+  { time sh -c 'echo $$ >"$0" && exec "$@"' "$file.pid" "${environment[@]}" nice -n "$priority" "$project/bin/Release/net11.0/$name" \
     "${options[@]}" >"$file.log" 2>&1 </dev/null; } 2>"$file.time" || touch "$file.failed"
   rm -f "$file.pid"
 

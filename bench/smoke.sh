@@ -37,7 +37,7 @@ compiler=$!
 
 dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells end-to-end-1k,t1-latency,tls,console --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance,first-records-4ms --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- produce-cost src/Moldau/bin/Release/net10.0/moldau
+dotnet run -c Release --no-build --project bench/Load -- produce-cost src/Moldau/bin/Release/net11.0/moldau
 dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
 dotnet run -c Release --no-build --project bench/Load -- sinks --quick --node "$node"

@@ -27,7 +27,7 @@ stage_assemblies() {
   mkdir "$stage/assemblies"
   for list in src/*/PublicAPI.Shipped.txt; do
     project=$(dirname "$list")
-    assembly=$project/bin/Release/net10.0/$(basename "$project")
+    assembly=$project/bin/Release/net11.0/$(basename "$project")
     [ -f "$assembly.dll" ] || { echo "$assembly.dll is missing: dotnet build Moldau.slnx -c Release" >&2; exit 1; }
     cp "$assembly.dll" "$assembly.xml" "$stage/assemblies"
   done

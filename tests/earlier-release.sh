@@ -6,14 +6,17 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # Outside the clone, so that neither MSBuild nor the tests that search the repository mix the two trees.
 tree=${XDG_CACHE_HOME:-$HOME/.cache}/moldau-releases/$1
-program=$tree/$2/bin/Release/net10.0
+program=$tree/programs/$2
 
 if [ ! -e "$program/.built" ]; then
   git cat-file -e "$1^{commit}" 2>/dev/null || { echo "this clone lacks the release $1: git fetch --unshallow" >&2; exit 1; }
   echo "building $2 of the release $1" >&2
   mkdir -p "$tree"
   git archive "$1" | tar -xf - -C "$tree"
-  dotnet build "$tree/$2" -c Release -v q --nologo -p:RunAnalyzersDuringBuild=false -p:SourceRevisionId="$1" >&2
+  # The installed SDK builds it, together with the .NET runtime that the release was made for.
+  rm "$tree/global.json"
+  dotnet build "$tree/$2" -c Release -v q --nologo --self-contained --use-current-runtime -o "$program" -p:TreatWarningsAsErrors=false \
+    -p:RunAnalyzersDuringBuild=false -p:SourceRevisionId="$1" >&2
   touch "$program/.built"
 fi
 echo "$program"

@@ -49,7 +49,7 @@ self=$(realpath "$0")
 chaos=${self%/*}/chaos
 if [ $# = 0 ]; then
   out=$(mktemp -d "${TMPDIR:-/tmp}/tiered-chaos.XXXXXX")
-  set -- "${MOLDAU_EXE:-${self%/*/*}/src/Moldau/bin/Release/net10.0/moldau}" "$out" suite.sh quick moldau,moldau,moldau "$out"
+  set -- "${MOLDAU_EXE:-${self%/*/*}/src/Moldau/bin/Release/net11.0/moldau}" "$out" suite.sh quick moldau,moldau,moldau "$out"
 fi
 [ $# -ge 3 ] || { sed -n '2,4s/^# //p' "$0"; exit 2; }
 [ -x "$1" ] || { echo "$1 is missing. Run: dotnet build src/Moldau -c Release" >&2; exit 2; }

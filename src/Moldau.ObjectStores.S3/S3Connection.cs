@@ -57,7 +57,7 @@ internal sealed class S3Connection
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
         if (settings.Flag(CertificateCheck) == false)
             config.HttpClientFactory = new TrustingClients();
-        return FindCredentials() is { } given ? new AmazonS3Client(given, config) : new AmazonS3Client(config);
+        return FindCredentials() is { } given ? new PortableS3Client(given, config) : new PortableS3Client(config);
     }
 
     /// <summary>Explains a failure to find credentials.</summary>

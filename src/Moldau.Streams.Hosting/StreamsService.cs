@@ -13,7 +13,7 @@ internal sealed class StreamsService(StreamsInstance instance) : BackgroundServi
         }
         catch (Exception)
         {
-            // The host only logs the exception and stops, and a supervisor would take the exit code 0 for a regular end.
+            // If the application catches or ignores the exception, a supervisor must still not see a regular end.
             if (Environment.ExitCode == 0)
                 Environment.ExitCode = 1;
             throw;

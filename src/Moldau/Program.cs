@@ -8,11 +8,15 @@ namespace Moldau;
 
 internal static class Program
 {
+    // The name by which the program was called, which may be that of a link for one of Kafka's tools.
+    private static string Name =>
+        Path.GetFileName(Environment.GetCommandLineArgs()[0]).Replace(".exe", "", StringComparison.OrdinalIgnoreCase);
+
     public static Task<int> Main(string[] args)
     {
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
-        if (YoungGeneration.IsNode(ProgramName.Read(), args))
+        if (YoungGeneration.IsNode(Name, args))
             YoungGeneration.Scale();
         // The code of connectors continues after its own sockets, and may block.
         if (args is not ["connect", ..])
@@ -20,7 +24,7 @@ internal static class Program
         return RunAsync(args);
     }
 
-    private static Task<int> RunAsync(string[] args) => ToolCatalog.TryRun(ProgramName.Read(), args) ?? MoldauCommands.RunAsync(args);
+    private static Task<int> RunAsync(string[] args) => ToolCatalog.TryRun(Name, args) ?? MoldauCommands.RunAsync(args);
 
     // Requests run on the thread pool here, which replaces threads that a disk has caught. The threads that wait for sockets are not replaced.
     [SupportedOSPlatform("windows")]

@@ -68,7 +68,7 @@ public sealed class MoldauCli : TemporaryNode, IAsyncLifetime
 
     /// <summary>Runs a command with <c>--json</c> that must succeed, and returns its output.</summary>
     public async Task<JsonElement> JsonAsync(params string[] arguments) =>
-        JsonDocument.Parse((await RunAsync([.. arguments, "--json"])).Succeeded().Output).RootElement;
+        JsonElement.Parse((await RunAsync([.. arguments, "--json"])).Succeeded().Output);
 
     /// <summary>Waits until <c>cluster status</c> finds no problem in another cluster.</summary>
     public async Task HealthyAsync(IReadOnlyList<NodeProcess> nodes)
@@ -84,7 +84,7 @@ public sealed class MoldauCli : TemporaryNode, IAsyncLifetime
     }
 
     /// <summary>Parses output with one JSON document per line.</summary>
-    public static JsonElement[] Lines(Finished run) => [.. run.Lines.Select(static line => JsonDocument.Parse(line).RootElement)];
+    public static JsonElement[] Lines(Finished run) => [.. run.Lines.Select(static line => JsonElement.Parse(line))];
 
     /// <summary>Returns a unique name for a topic, group or file.</summary>
     public static string NewName(string kind) => $"{kind}-{Guid.NewGuid():N}";

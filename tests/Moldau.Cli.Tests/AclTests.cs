@@ -60,7 +60,7 @@ public sealed class AclTests(MoldauCli cli)
         );
         Assert.Equal(4, (await RunAsync("acl", "list", "--user", "alice", "--operation", "read,write")).Succeeded().Lines.Length);
         Assert.Equal(4, (await RunAsync("acl", "delete", "--user", "alice", "--operation", "read,write")).Succeeded().Lines.Length);
-        Assert.Equal(3, JsonDocument.Parse((await RunAsync("acl", "list", "--json")).Succeeded().Output).RootElement.GetArrayLength());
+        Assert.Equal(3, JsonElement.Parse((await RunAsync("acl", "list", "--json")).Succeeded().Output).GetArrayLength());
 
         Task<Finished> RunAsync(params string[] arguments) =>
             ChildProcess.RunAsync(

@@ -72,7 +72,7 @@ public sealed class HealthTests(MoldauCli cli)
         );
         string json = LogFormatter.Json(line);
         Assert.DoesNotContain('\n', json);
-        JsonElement parsed = JsonDocument.Parse(json).RootElement;
+        JsonElement parsed = JsonElement.Parse(json);
         Assert.Equal(
             ("warn", 7, "disk \"d\" is full"),
             (parsed.GetProperty("level").GetString(), parsed.GetProperty("event").GetInt32(), parsed.GetProperty("message").GetString())

@@ -28,7 +28,7 @@ public sealed class InputTests(MoldauCli cli)
         // As JSON, because decoding plain output could remove a byte-order mark.
         Assert.Equal(
             [$"{kind}: žluť", $"{kind}: 2"],
-            (await JsonLinesAsync(topic)).Select(line => $"{kind}: {JsonDocument.Parse(line).RootElement.GetProperty("value").GetString()}")
+            (await JsonLinesAsync(topic)).Select(line => $"{kind}: {JsonElement.Parse(line).GetProperty("value").GetString()}")
         );
     }
 
@@ -233,7 +233,7 @@ public sealed class InputTests(MoldauCli cli)
         string[] read = await JsonLinesAsync(from);
         (await cli.RunWithInputAsync(string.Join('\n', read), "produce", to, "--format", "json")).Succeeded();
         Assert.Equal(read, (await JsonLinesAsync(to)).Select(line => line.Replace(to, from, StringComparison.Ordinal)));
-        JsonElement tombstone = JsonDocument.Parse(read[1]).RootElement;
+        JsonElement tombstone = JsonElement.Parse(read[1]);
         Assert.Equal(("k", JsonValueKind.Null), (tombstone.GetProperty("key").GetString(), tombstone.GetProperty("value").ValueKind));
     }
 

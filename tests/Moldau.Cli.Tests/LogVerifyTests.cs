@@ -68,7 +68,7 @@ public sealed class LogVerifyTests(MoldauCli cli)
         await File.AppendAllTextAsync(log, "torn", TestContext.Current.CancellationToken);
         Finished run = await cli.RunAsync("log", "verify", directory, "--json");
         Assert.Equal(1, run.ExitCode);
-        JsonElement damage = JsonDocument.Parse(run.Output).RootElement.GetProperty("damages")[0];
+        JsonElement damage = JsonElement.Parse(run.Output).GetProperty("damages")[0];
         Assert.Equal(
             (log, length, "cut", length),
             (

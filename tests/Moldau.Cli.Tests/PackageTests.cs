@@ -88,8 +88,8 @@ public sealed partial class PackageTests : IDisposable
             Package,
             "docs/dotnet/outbox.md",
             """
-            <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.13" />
-            <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.13" />
+            <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="11.0.1" />
+            <PackageReference Include="Microsoft.Extensions.Hosting" Version="11.0.1" />
             <Using Include="Microsoft.Extensions.DependencyInjection;Microsoft.Extensions.Hosting;Microsoft.Extensions.Logging" />
             """
         );
@@ -210,7 +210,7 @@ public sealed partial class PackageTests : IDisposable
             Path.Combine(app, "app.csproj"),
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+              <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
               <ItemGroup><PackageReference Include="{package}" Version="{VersionOf(package)}" />{items}</ItemGroup>
             </Project>
             """,

@@ -20,7 +20,7 @@ public sealed class ProfileTests(MoldauCli cli) : IDisposable
         Assert.Equal(["saved local"], (await RunAsync(["profile", "add", "local", "--bootstrap", cli.Bootstrap])).Succeeded().Lines);
         Assert.Equal(["using local"], (await RunAsync(["profile", "use", "local"])).Succeeded().Lines);
         (await RunAsync(["cluster", "describe"])).Succeeded();
-        JsonElement listed = JsonDocument.Parse((await RunAsync(["profile", "list", "--json"])).Succeeded().Output).RootElement[0];
+        JsonElement listed = JsonElement.Parse((await RunAsync(["profile", "list", "--json"])).Succeeded().Output)[0];
         Assert.Equal(("local", true), (listed.GetProperty("profile").GetString(), listed.GetProperty("inUse").GetBoolean()));
         Assert.Equal(2, (await RunAsync(["profile", "add", "local", "--bootstrap", cli.Bootstrap])).ExitCode);
         (await RunAsync(["profile", "add", "local", "--bootstrap", cli.Bootstrap, "--replace"])).Succeeded();
@@ -58,9 +58,8 @@ public sealed class ProfileTests(MoldauCli cli) : IDisposable
     public async Task A_password_is_in_a_file_that_only_its_owner_can_read()
     {
         (await RunAsync(["profile", "add", "safe", "--bootstrap", "one:9093", "--user", "alice"], input: "a\"b\\c\n")).Succeeded();
-        string path = JsonDocument
-            .Parse((await RunAsync(["profile", "list", "--json"])).Succeeded().Output)
-            .RootElement[0]
+        string path = JsonElement
+            .Parse((await RunAsync(["profile", "list", "--json"])).Succeeded().Output)[0]
             .GetProperty("file")
             .GetString()!;
         Assert.Contains("SASL_SSL", await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), StringComparison.Ordinal);

@@ -103,11 +103,7 @@ public sealed class PrometheusTests : IDisposable
                 Cancellation
             )
         ).Succeeded();
-        Assert.InRange(
-            JsonDocument.Parse(described.Output).RootElement.GetProperty("partitions")[0].GetProperty("lagSeconds").GetInt64(),
-            3600,
-            3700
-        );
+        Assert.InRange(JsonElement.Parse(described.Output).GetProperty("partitions")[0].GetProperty("lagSeconds").GetInt64(), 3600, 3700);
     }
 
     private async Task ExpectAlertAsync(int[] ports)

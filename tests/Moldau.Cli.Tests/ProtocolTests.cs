@@ -17,7 +17,7 @@ public sealed class ProtocolTests(MoldauCli cli)
         await File.WriteAllTextAsync(Path.Combine(folder, "cases.jsonl"), $"{right}\n{wrong}\n", TestContext.Current.CancellationToken);
         Finished run = await cli.RunAsync("protocol", "verify", folder, "--json");
         Assert.Equal(1, run.ExitCode);
-        JsonElement report = JsonDocument.Parse(run.Output).RootElement;
+        JsonElement report = JsonElement.Parse(run.Output);
         Assert.Equal((1, 1), (report.GetProperty("right").GetInt32(), report.GetProperty("wrong").GetInt32()));
         Assert.Contains("cases.jsonl:2", report.GetProperty("faults")[0].GetString(), StringComparison.Ordinal);
     }
@@ -25,7 +25,7 @@ public sealed class ProtocolTests(MoldauCli cli)
     [Fact]
     public async Task Dump_contains_every_message()
     {
-        JsonElement dump = JsonDocument.Parse((await cli.RunAsync("protocol", "dump")).Succeeded().Output).RootElement;
+        JsonElement dump = JsonElement.Parse((await cli.RunAsync("protocol", "dump")).Succeeded().Output);
         Assert.Equal(286, dump.GetArrayLength());
     }
 }

@@ -56,7 +56,7 @@ public sealed class RecordTests(MoldauCli cli)
         string topic = MoldauCli.NewName("json");
         (await cli.RunWithInputAsync("k=v\n", "produce", topic, "--key-separator", "=", "--header", "from=test")).Succeeded();
         Finished read = (await cli.RunAsync("consume", topic, "--from", "beginning", "--exit-at-end", "--format", "json")).Succeeded();
-        JsonElement record = JsonDocument.Parse(read.Lines.Single()).RootElement;
+        JsonElement record = JsonElement.Parse(read.Lines.Single());
         Assert.Equal(
             (topic, 0L, "k", "v"),
             (

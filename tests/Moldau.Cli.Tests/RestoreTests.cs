@@ -254,7 +254,7 @@ public sealed class RestoreTests : IAsyncDisposable
         Array.ForEach(Directory.GetFiles(Path.Combine(Store, "moldau", "backup", "tails")), File.Delete);
 
         Finished refused = await RunAsync(node, null, "topic", "restore", "lines", "--json");
-        string plan = JsonDocument.Parse(refused.Output).RootElement[0].GetProperty("plan").GetProperty("id").GetString()!;
+        string plan = JsonElement.Parse(refused.Output)[0].GetProperty("plan").GetProperty("id").GetString()!;
         Finished restore = await RunAsync(node, null, "topic", "restore", "lines", "--accept-loss", plan);
 
         Assert.Equal((1, 1), (refused.ExitCode, restore.ExitCode));

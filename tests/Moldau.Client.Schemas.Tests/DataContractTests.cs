@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf.WellKnownTypes;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
@@ -38,10 +37,7 @@ public sealed class DataContractTests : IDisposable
 
     [Fact]
     public Task JSON_is_refused() =>
-        CheckAsync(
-            static registry => registry.Json((JsonTypeInfo<Card>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Card))),
-            new Card("1")
-        );
+        CheckAsync(static registry => registry.Json(JsonSerializerOptions.Default.GetTypeInfo<Card>()), new Card("1"));
 
     [Fact]
     public Task Protobuf_is_refused() => CheckAsync(static registry => registry.Protobuf<StringValue>(), new StringValue { Value = "1" });

@@ -5,7 +5,7 @@ namespace Moldau.ObjectStores.Tests;
 public sealed class S3AnswerTests
 {
     [Fact]
-    public async Task No_request_has_a_newer_checksum_than_MD5_or_a_chunked_signature()
+    public async Task No_request_has_a_newer_checksum_than_MD5_a_chunked_signature_or_an_operation_id()
     {
         await using var service = new FakeService(FakeService.Answer("200 OK"));
         using IObjectStore store = Open(service, "storage.s3.storage.class=STANDARD_IA");
@@ -15,7 +15,7 @@ public sealed class S3AnswerTests
         Assert.Equal(4, service.Requests.Count);
         Assert.StartsWith("PUT /bucket/prod/a ", service.Requests.First(), StringComparison.Ordinal);
         Assert.Contains("STANDARD_IA", service.Requests.First(), StringComparison.Ordinal);
-        Assert.All(service.Requests, static head => Assert.DoesNotMatch("(?i)checksum|chunked|streaming|trailer", head));
+        Assert.All(service.Requests, static head => Assert.DoesNotMatch("(?i)checksum|chunked|streaming|trailer|x-id=", head));
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class MoldauProgram(string executable) : NodeProgram
     public static string BuiltExecutable()
     {
         string name = OperatingSystem.IsWindows() ? "moldau.exe" : "moldau";
-        string build = Path.Combine(RepositoryFolder.Root, "src", "Moldau", "bin", RepositoryFolder.Configuration, "net10.0");
+        string build = Path.Combine(RepositoryFolder.Root, "src", "Moldau", "bin", RepositoryFolder.Configuration, "net11.0");
         string place = Environment.GetEnvironmentVariable("MOLDAU_EXE") is { Length: > 0 } given ? given : Path.Combine(build, name);
         return File.Exists(place)
             ? place

@@ -122,7 +122,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
             lines
                 .Distinct()
                 .Count(static line =>
-                    JsonDocument.Parse(line).RootElement.GetProperty("value").GetString()!.StartsWith("record ", StringComparison.Ordinal)
+                    JsonElement.Parse(line).GetProperty("value").GetString()!.StartsWith("record ", StringComparison.Ordinal)
                 )
         );
         Assert.Equal(count, lines.Length);

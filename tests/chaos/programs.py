@@ -24,7 +24,7 @@ def java_options(heap: str, classes: str) -> list[str]:
 
 def moldau(kind: str) -> str:
     variable = "MOLDAU_EARLIER" if kind == "earlier" else "MOLDAU_EXE"
-    default = "" if kind == "earlier" else ROOT / "src/Moldau/bin/Release/net10.0/moldau"
+    default = "" if kind == "earlier" else ROOT / "src/Moldau/bin/Release/net11.0/moldau"
     program = Path(os.environ.get(variable) or default).absolute()
     if not program.is_file():
         raise SystemExit(

@@ -72,7 +72,7 @@ up() {
   serve health sh -c 'while sleep 4; do podman ps -q -f health=starting -f health=unhealthy | xargs -rn1 podman healthcheck run; done'
 }
 
-# The libraries and the user of runtime-deps:10.0-noble-chiseled, from this machine's packages.
+# The libraries and the user of runtime-deps:11.0-resolute-chiseled, from this machine's packages.
 import_minimal_base() {
   local base=$state/base file
   mkdir -p "$base"/{etc/ssl/certs,usr/lib/ssl,usr/lib64,var/lib,run,root}

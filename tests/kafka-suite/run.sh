@@ -10,7 +10,7 @@ root=${here%/*/*}
 suite=${KIT_SUITE:-$here}
 list=$suite/passing.txt
 export LC_ALL=C
-export MOLDAU_EXE=${MOLDAU_EXE:-$root/src/Moldau/bin/Release/net10.0/moldau}
+export MOLDAU_EXE=${MOLDAU_EXE:-$root/src/Moldau/bin/Release/net11.0/moldau}
 export BROKER_CMD=${BROKER_CMD:-$(printf %q "$here/broker.sh")}
 
 refuse() { echo "$*" >&2; exit 2; }

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 HERE = Path(__file__).resolve().parent
 LIST = HERE / "passing.txt"
-MOLDAU = os.environ.get("MOLDAU", HERE / "../../src/Moldau/bin/Release/net10.0/moldau")
+MOLDAU = os.environ.get("MOLDAU", HERE / "../../src/Moldau/bin/Release/net11.0/moldau")
 
 
 def main(arguments: list[str]) -> int:

@@ -23,7 +23,7 @@ internal sealed class JavaCrashClient(KafkaPeer peer, string bootstrap, Ledger[]
     {
         if (!line.StartsWith('{'))
             return;
-        JsonElement told = JsonDocument.Parse(line).RootElement;
+        JsonElement told = JsonElement.Parse(line);
         if (told.GetProperty("name").GetString() != "producer_send_success")
             return;
         long sequence = long.Parse(told.GetProperty("value").GetString() ?? "", CultureInfo.InvariantCulture);

@@ -79,7 +79,7 @@ internal sealed record Engine(string Name, string Title, string[] Command)
 
     private static Engine FindStreamiz()
     {
-        string folder = Path.Combine(Sources, "Streamiz", "bin", "Release", "net10.0");
+        string folder = Path.Combine(Sources, "Streamiz", "bin", "Release", "net11.0");
         string program = Path.Combine(folder, "StreamizQueries");
         if (!File.Exists(program))
             throw new UsageException("--streamiz: run \"dotnet build -c Release bench/Streams/Streamiz\" first");

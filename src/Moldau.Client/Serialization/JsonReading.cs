@@ -153,7 +153,7 @@ internal sealed class JsonReading<T>
     private static JsonTypeInfo<T> Resolve(JsonSerializerOptions options)
     {
         options.MakeReadOnly();
-        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+        return options.GetTypeInfo<T>();
     }
 
     /// <summary>Represents a way to read the type.</summary>

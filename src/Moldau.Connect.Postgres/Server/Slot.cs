@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using System.Text;
 using Npgsql.Replication;
 using Npgsql.Replication.Internal;
@@ -163,17 +162,14 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
             context.Logger.NotInEffect("slot.failover", $"the slot {Name} was created without it");
     }
 
-    // Npgsql's TimelineHistory fails on current servers: it casts the content to bytes, which they send as text.
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern Task<object[]> ReadSingleRow(ReplicationConnection connection, string command, CancellationToken cancellation);
-
     // A history has a line for each earlier timeline: its number, the LSN at which the next one branched off, and a reason.
     private async Task<long> EndOfTimelineAsync(LogicalReplicationConnection replication, long timeline, CancellationToken cancellation)
     {
         if (timeline > wal!.Timeline)
             return 0;
-        object history = (await ReadSingleRow(replication, Invariant($"TIMELINE_HISTORY {wal.Timeline}"), cancellation))[1];
-        return (history as string ?? Encoding.UTF8.GetString((byte[])history))
+        TimelineHistoryFile history = await replication.TimelineHistory((uint)wal.Timeline, cancellation);
+        return Encoding
+            .UTF8.GetString(history.Content)
             .Split('\n')
             .Select(static line => line.Split('\t'))
             .Where(fields => fields.Length > 1 && fields[0] == timeline.ToString(CultureInfo.InvariantCulture))

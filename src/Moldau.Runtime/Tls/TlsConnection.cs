@@ -65,9 +65,9 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
         HandshakeAsync(tls => tls.AuthenticateAsClientAsync(options, cancellation));
 
     /// <summary>
-    /// Sets the alert that the peer gets if the handshake fails; called when its certificate is refused. SslStream sends none on Linux
-    /// before .NET 11. The last messages of the handshake are held back until then, so that the alert takes their place. TLS 1.2 clients
-    /// and all servers can read it. TLS 1.3 clients expect an encrypted one, and report a failed handshake instead of a lost connection.
+    /// Sets the alert that the peer gets if the handshake fails; called when its certificate is refused. On Linux, SslStream's own alert
+    /// names no reason. The last messages of the handshake are held back, so that this alert takes their place. Moldau's client, TLS 1.2
+    /// clients and all servers can read it. Other TLS 1.3 clients expect an encrypted one, and report a failed handshake.
     /// </summary>
     public void Refuse(byte alert) => refusal = alert;
 

@@ -58,10 +58,6 @@ internal static class ProtoScalarEncoder
     }
 
     // Both alphabets are allowed, with or without padding.
-    private static byte[]? BytesOf(string text)
-    {
-        string padded = text.Replace('-', '+').Replace('_', '/').PadRight((text.Length + 3) / 4 * 4, '=');
-        byte[] bytes = new byte[padded.Length];
-        return Convert.TryFromBase64String(padded, bytes, out int length) ? bytes[..length] : null;
-    }
+    private static byte[]? BytesOf(string text) =>
+        JavaBase64.Decode(text.Replace('-', '+').Replace('_', '/').PadRight((text.Length + 3) / 4 * 4, '='));
 }

@@ -66,9 +66,10 @@ internal sealed class LoadedRowGroup(StoredRowGroup stored, ReadOnlyMemory<byte>
     private static void Widen(Leaf from, TableLeaf to, LeafValues target, Span<long> values)
     {
         Span<byte> buffer = stackalloc byte[16];
-        foreach (ref long value in values)
+        for (int i = 0; i < values.Length; i++)
         {
-            value = (from.Physical, to.Physical) switch
+            long value = values[i];
+            values[i] = (from.Physical, to.Physical) switch
             {
                 (PhysicalType.Int32, PhysicalType.Int64) when to.Type.Kind is TypeKind.Long or TypeKind.Decimal => value,
                 (PhysicalType.Float, PhysicalType.Double) => BitConverter.DoubleToInt64Bits(BitConverter.Int32BitsToSingle((int)value)),

@@ -48,7 +48,7 @@ internal static class ServerStartTool
         string folder = Environment.GetEnvironmentVariable("LOG_DIR") is { Length: > 0 } given ? given : "logs";
         string log = Path.Join(Directory.CreateDirectory(folder).FullName, "kafkaServer.out");
         string[] program = CommandOf(Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]);
-        // .NET cannot start a process whose output goes to a file.
+        // The shell makes the node ignore SIGHUP, as nohup does in Kafka's script.
         using var shell = Process.Start(Shell, ["-c", "exec >\"$0\"; trap '' HUP; \"$@\" 2>&1 </dev/null &", log, .. program, .. start]);
         await shell.WaitForExitAsync();
         return shell.ExitCode;

@@ -20,9 +20,7 @@ public sealed class OddBatchTests
     {
         List<JsonElement> cases =
         [
-            .. File.ReadLines(PeerLocator.Recorded(Path.Combine("golden", file)))
-                .Select(line => JsonDocument.Parse(line).RootElement)
-                .Where(HasBytes),
+            .. File.ReadLines(PeerLocator.Recorded(Path.Combine("golden", file))).Select(line => JsonElement.Parse(line)).Where(HasBytes),
         ];
         Assert.NotEmpty(cases);
         List<string> wrong = [];

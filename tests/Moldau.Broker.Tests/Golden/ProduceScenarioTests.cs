@@ -27,10 +27,7 @@ public sealed class ProduceScenarioTests
     public void Sequences_of_produce_requests_get_the_responses_of_Kafka()
     {
         string file = PeerLocator.Recorded(Path.Combine("golden", "produce-scenarios.jsonl"));
-        List<JsonElement> scenarios =
-        [
-            .. File.ReadLines(file).Select(line => JsonDocument.Parse(line).RootElement).Where(IsIdempotentOnly),
-        ];
+        List<JsonElement> scenarios = [.. File.ReadLines(file).Select(line => JsonElement.Parse(line)).Where(IsIdempotentOnly)];
         Assert.NotEmpty(scenarios);
         NodeWorld.Run(async world =>
         {

@@ -113,7 +113,7 @@ public sealed class CheckedMoveTests(MoldauCli cli)
         Assert.Equal(1, stopped.ExitCode);
         Assert.Contains("after the moves (move-stuck)", stopped.Errors, StringComparison.Ordinal);
         Assert.Contains("0 of 104 partitions changed, 100 cancelled, 4 not started", stopped.Errors, StringComparison.Ordinal);
-        Assert.All(JsonDocument.Parse(stopped.Output).RootElement.EnumerateArray(), static each =>
+        Assert.All(JsonElement.Parse(stopped.Output).EnumerateArray(), static each =>
             Assert.NotNull(each.GetProperty("error").GetString())
         );
         Assert.Equal(Enumerable.Repeat("1", Partitions), await ReplicasAsync(ward));

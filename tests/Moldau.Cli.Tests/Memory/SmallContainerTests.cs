@@ -197,7 +197,7 @@ public sealed class SmallContainerTests(ITestOutputHelper output)
         for (int node = 0; node < samples[0].Mebibytes.Length; node++)
         {
             long[] series = [.. samples.Select(sample => sample.Mebibytes[node])];
-            (long earlier, long last) = (series[..^half].Max(), (long)series[^half..].Average());
+            (long earlier, long last) = (series.SkipLast(half).Max(), (long)series.TakeLast(half).Average());
             output.WriteLine(
                 $"node {node + 1}: at most {earlier} MiB until the middle, {last} MiB on average after it, peak {series.Max()} MiB"
             );

@@ -69,8 +69,7 @@ public sealed class TwoClusters : TemporaryNode, IAsyncLifetime
     public async Task<string> DoAsync(string command, string input = "") => (await RunAsync(command, input)).Succeeded().Output;
 
     /// <summary>Returns the output of a command with <c>--json</c>, whatever its exit code.</summary>
-    public async Task<JsonElement> JsonAsync(string command) =>
-        JsonDocument.Parse((await RunAsync($"{command} --json")).Output).RootElement;
+    public async Task<JsonElement> JsonAsync(string command) => JsonElement.Parse((await RunAsync($"{command} --json")).Output);
 
     /// <summary>Creates a topic with records in its first partition at the source.</summary>
     public async Task CreateAtSourceAsync(string topic, int records, int partitions = 1)

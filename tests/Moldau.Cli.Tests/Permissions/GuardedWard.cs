@@ -197,7 +197,7 @@ public sealed class GuardedWard : IAsyncLifetime
                 .FirstOrDefault(line => fields.All(each => line.Contains($"\"{each.Field}\":\"{each.Value}\"", StringComparison.Ordinal)));
             return Task.FromResult(found is not null);
         });
-        return JsonDocument.Parse(found!).RootElement;
+        return JsonElement.Parse(found!);
     }
 
     private async Task DrainSpareAsync()

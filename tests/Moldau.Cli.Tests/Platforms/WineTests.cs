@@ -119,7 +119,7 @@ public sealed class WineTests(WinePrefix wine) : IClassFixture<WinePrefix>
     public async Task The_xUnit_example_passes_with_TestKafka()
     {
         EmulatedProgram tests = wine.Program(await wine.PublishAsync("examples/Shop.XUnit", "Shop.XUnit.exe", isTrimmed: false));
-        Finished run = (await tests.RunAsync(["--no-ansi", "--no-progress"])).Succeeded();
+        Finished run = (await tests.RunAsync(["--no-ansi", "--progress", "off"])).Succeeded();
         Assert.Matches(@"succeeded: [1-9]", run.Output);
     }
 

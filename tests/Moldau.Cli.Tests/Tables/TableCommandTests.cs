@@ -217,7 +217,7 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         const string Schema = "{\r\n\"type\": \"object\",\r\n\"properties\": {\"größe\": {\"type\": \"integer\"}}\r\n}\r\n";
         await File.WriteAllTextAsync(file, Schema, Encoding.GetEncoding(encoding), Cancellation);
         Finished run = await node.RunAsync("table", "create", topic, "--to", "lake/x", "--value-schema", file, "--dry-run", "--json");
-        JsonElement proposal = JsonDocument.Parse(run.Succeeded().Output).RootElement;
+        JsonElement proposal = JsonElement.Parse(run.Succeeded().Output);
         Assert.Contains("größe", ColumnsOf(proposal));
         Assert.EndsWith(
             Path.GetFullPath("lake/x").Replace('\\', '/'),
@@ -298,6 +298,6 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
             ["schema", "register", $"{topic}-value", file, .. login],
             token: Cancellation
         );
-        return JsonDocument.Parse(run.Succeeded().Output).RootElement[0].GetProperty("id").GetByte();
+        return JsonElement.Parse(run.Succeeded().Output)[0].GetProperty("id").GetByte();
     }
 }

@@ -86,7 +86,7 @@ public sealed class TablesNode : TemporaryNode, IAsyncLifetime
         while (true)
         {
             string json = (await run(["table", "describe", table, "--json"])).Succeeded().Output;
-            JsonElement described = JsonDocument.Parse(json).RootElement;
+            JsonElement described = JsonElement.Parse(json);
             if (condition(described))
                 return described;
             Assert.True(Stopwatch.GetElapsedTime(begun) < TimeSpan.FromMinutes(1), json);

@@ -72,7 +72,7 @@ public sealed class HostedWorkerTests
             );
             HealthReport report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
             Assert.Equal(HealthStatus.Unhealthy, report.Status);
-            await host.WaitForShutdownAsync(Cancellation);
+            await Assert.ThrowsAsync<WorkerStoppedException>(() => host.WaitForShutdownAsync(Cancellation));
             Assert.Equal(1, Environment.ExitCode);
         }
         finally

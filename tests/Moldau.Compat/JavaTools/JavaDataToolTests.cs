@@ -127,7 +127,7 @@ public sealed class JavaDataToolTests(NodeFixture node)
     }
 
     private static JsonElement[] Told(Finished finished) =>
-        [.. finished.Succeeded().Lines.Where(line => line.StartsWith('{')).Select(line => JsonDocument.Parse(line).RootElement)];
+        [.. finished.Succeeded().Lines.Where(line => line.StartsWith('{')).Select(line => JsonElement.Parse(line))];
 
     private static JsonElement[] Named(JsonElement[] told, string name) =>
         [.. told.Where(line => line.GetProperty("name").GetString() == name)];

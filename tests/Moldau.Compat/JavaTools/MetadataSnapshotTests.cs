@@ -37,10 +37,7 @@ public sealed class MetadataSnapshotTests
             await RunAsync("config", "set", "group", "consumer.session.timeout.ms=50000", "--name", "g");
             await RunAsync("config", "set", "client-metrics", "interval.ms=2000", "--name", "m");
             await RunAsync("config", "set", "cluster", "log.retention.ms=54321");
-            long end = JsonDocument
-                .Parse(await RunAsync("cluster", "quorum", "--json"))
-                .RootElement.GetProperty("highWatermark")
-                .GetInt64();
+            long end = JsonElement.Parse(await RunAsync("cluster", "quorum", "--json")).GetProperty("highWatermark").GetInt64();
             await Client.EventuallyAsync(
                 async () =>
                 {

@@ -187,7 +187,7 @@ internal sealed partial class MixedCluster : IAsyncDisposable
         // Moldau also tells what is wrong with an access token.
         errors[0] = TokenProblem().Replace(errors[0], "");
         Assert.All(errors, text => Assert.Contains(error, text));
-        // The text of a TLS alert is that of the client's library, and .NET cannot encrypt an alert as TLS 1.3 demands.
+        // The text of a TLS alert is that of the client's library, and Moldau does not encrypt its alert as TLS 1.3 demands.
         if (reason != "unknown certificate")
             Assert.Equal(errors[1], errors[0]);
     }

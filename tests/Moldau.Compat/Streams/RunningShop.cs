@@ -92,7 +92,7 @@ internal sealed class RunningShop : IAsyncDisposable
         new(
             ChildProcess.Describe(
                 program
-                    ?? Path.Combine(RepositoryFolder.Root, "examples", "Sales", "bin", RepositoryFolder.Configuration, "net10.0", "Sales"),
+                    ?? Path.Combine(RepositoryFolder.Root, "examples", "Sales", "bin", RepositoryFolder.Configuration, "net11.0", "Sales"),
                 [
                     $"--ConnectionStrings:kafka={_bootstrap}",
                     $"--Streams:StateDirectory={StateOf(instance)}",

@@ -27,5 +27,5 @@ internal static class Corpus
     private static IEnumerable<JsonElement> Lines(string file) =>
         File.ReadLines(Path.Combine(AppContext.BaseDirectory, "golden", file))
             .Where(line => line.Length > 0)
-            .Select(line => JsonDocument.Parse(line).RootElement);
+            .Select(line => JsonElement.Parse(line));
 }

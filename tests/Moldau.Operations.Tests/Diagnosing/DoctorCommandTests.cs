@@ -39,7 +39,7 @@ public sealed class DoctorCommandTests(MoldauCli cli)
         Assert.Equal((1, 1), (text.ExitCode, json.ExitCode));
         Assert.Equal("Warning [group-no-members]", text.Lines[0]);
         Assert.Contains($"      moldau group delete 'night shift' --bootstrap {ward.Bootstrap}", text.Lines);
-        JsonElement document = JsonDocument.Parse(json.Output).RootElement,
+        JsonElement document = JsonElement.Parse(json.Output),
             finding = Assert.Single(document.GetProperty("findings").EnumerateArray());
         Assert.False(document.GetProperty("healthy").GetBoolean());
         Assert.Equal(

@@ -396,6 +396,6 @@ public sealed class LossDiagnosisTests(MoldauCli cli) : IAsyncLifetime
     private async Task<(JsonElement Partition, string Warnings)> DescribeAsync()
     {
         Finished run = (await cli.RunAsync("group", "describe", Group, "--json", "--bootstrap", Bootstrap)).Succeeded();
-        return (JsonDocument.Parse(run.Output).RootElement.GetProperty("partitions")[0], run.Errors);
+        return (JsonElement.Parse(run.Output).GetProperty("partitions")[0], run.Errors);
     }
 }

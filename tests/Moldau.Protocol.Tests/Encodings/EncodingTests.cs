@@ -6,6 +6,19 @@ namespace Moldau.Protocol.Tests.Encodings;
 public sealed class EncodingTests
 {
     [Theory]
+    [InlineData("", "")]
+    [InlineData("QUJD", "414243")]
+    [InlineData("QQ==", "41")]
+    [InlineData("QR==", "41")]
+    [InlineData(" QUJ= ", "4142")]
+    [InlineData("QQ", null)]
+    [InlineData("Q===", null)]
+    [InlineData("QUJD=", null)]
+    [InlineData("QQ==QQ==", null)]
+    public void Base64_may_have_unused_bits_that_are_not_zero(string text, string? hex) =>
+        Assert.Equal(hex is null ? null : Convert.FromHexString(hex), JavaBase64.Decode(text));
+
+    [Theory]
     [InlineData("", 0, "expected 1 more bytes, but only 0 are left")]
     [InlineData("8080", 2, "expected 1 more bytes, but only 0 are left")]
     [InlineData("8080808080808080808001", 10, "an integer has more than 10 bytes")]

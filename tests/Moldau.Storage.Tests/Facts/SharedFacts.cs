@@ -10,9 +10,7 @@ internal static class SharedFacts
 {
     /// <summary>Returns the lines of a file with golden cases.</summary>
     public static IEnumerable<JsonElement> Golden(string name) =>
-        File.ReadLines(PeerLocator.Golden(name))
-            .Where(static line => line.Length > 0)
-            .Select(static line => JsonDocument.Parse(line).RootElement);
+        File.ReadLines(PeerLocator.Golden(name)).Where(static line => line.Length > 0).Select(static line => JsonElement.Parse(line));
 
     /// <summary>Gets the names of all data folders with facts, or one empty name if there are none, at which a test skips.</summary>
     public static TheoryData<string> LogDirectoryNames => LogDirectoriesWhere(static _ => true);
@@ -35,7 +33,7 @@ internal static class SharedFacts
 
     /// <summary>Returns the facts about a data folder.</summary>
     public static JsonElement LogDirectory(string name) =>
-        JsonDocument.Parse(File.ReadAllBytes(Path.Join(LogDirectoryRoot(name), name + ".json"))).RootElement;
+        JsonElement.Parse(File.ReadAllBytes(Path.Join(LogDirectoryRoot(name), name + ".json")));
 
     /// <summary>Unpacks a copy of a data folder.</summary>
     public static TemporaryFolder Unpack(string name)

@@ -24,7 +24,7 @@ internal static class FaultCells
         return
         [
             new($"seconds of {Seconds} with a p99 above {SlowMs} ms", p99s.Count(static p99 => p99 is > SlowMs or double.NaN)),
-            new($"highest p99 of a second after {SettlingSeconds} s, ms", p99s[SettlingSeconds..].Max()),
+            new($"highest p99 of a second after {SettlingSeconds} s, ms", p99s.Skip(SettlingSeconds).Max()),
         ];
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Encodings;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Transport;
@@ -86,11 +87,6 @@ internal static class ScramArguments
         return ScramKeys.CredentialOf(mechanism, Base64(salted, "saltedPassword"), salt, iterations);
     }
 
-    private static byte[] Base64(string text, string name)
-    {
-        byte[] target = new byte[text.Length];
-        return Convert.TryFromBase64String(text, target, out int length)
-            ? target[..length]
-            : throw new FormatRefusedException($"Failed to decode given {name}");
-    }
+    private static byte[] Base64(string text, string name) =>
+        JavaBase64.Decode(text) ?? throw new FormatRefusedException($"Failed to decode given {name}");
 }
