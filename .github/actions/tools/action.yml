@@ -12,7 +12,7 @@ runs:
         global-json-file: global.json
     - uses: actions/setup-node@v4
       with:
-        node-version: 22
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2
       with:
         micromamba-binary-path: /usr/local/bin/micromamba

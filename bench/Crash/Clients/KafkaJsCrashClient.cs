@@ -8,7 +8,9 @@ namespace Moldau.Crash.Clients;
 internal sealed class KafkaJsCrashClient(string nodeJs, string bootstrap, Ledger[] ledgers, Violations violations)
     : ProcessCrashClient("kafkajs", ledgers, violations, ChildProcess.Describe(nodeJs, Arguments(bootstrap, ledgers[0].Topic), Quiet))
 {
-    private static Dictionary<string, string> Quiet => new() { ["KAFKAJS_NO_PARTITIONER_WARNING"] = "1" };
+    // kafkajs sets a timer for a time in the past unless it is throttled.
+    private static Dictionary<string, string> Quiet =>
+        new() { ["KAFKAJS_NO_PARTITIONER_WARNING"] = "1", ["NODE_OPTIONS"] = "--disable-warning=TimeoutNegativeWarning" };
 
     protected override Task AskToEndAsync()
     {
