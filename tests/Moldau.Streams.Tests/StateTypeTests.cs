@@ -23,6 +23,7 @@ public sealed class StateTypeTests
         Refused(new Dictionary<string, Mean[]>(), "Mean.count");
         Refused(new DerivedMean(), "DerivedMean.count");
         Refused<Shape>(new Circle(), "Circle.Radius");
+        Refused<MeanOrText>("none", "Mean.count");
         Refused(new Counted(), "Counted.added");
         Refused(new Captured(1), "Captured.factor");
         Refused(new Latest(), "Latest.sale");
@@ -63,7 +64,7 @@ public sealed class StateTypeTests
     [Fact]
     public void A_serializer_for_one_topic_is_checked_also_if_its_type_needs_arguments()
     {
-        var type = (JsonTypeInfo<Captured>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Captured));
+        var type = JsonSerializerOptions.Default.GetTypeInfo<Captured>();
         var app = new TopologyBuilder("app", SerdeSet.Default.With("in", RecordPart.Value, Serdes.Json(type)));
         app.Table<string, Captured>("in");
         var refusal = Assert.Throws<TopologyException>(() => new TopologyDriver(app.Build()));
@@ -372,4 +373,6 @@ public sealed class StateTypeTests
             return cached ??= id;
         }
     }
+
+    private union MeanOrText(Mean, string);
 }

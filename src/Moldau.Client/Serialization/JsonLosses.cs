@@ -43,7 +43,7 @@ internal static class JsonLosses
     /// <summary>Returns which member an object loses if it is written as a type; null if it loses none. Ignores the members' content.</summary>
     public static string? OfValue(JsonTypeInfo written, Type actual)
     {
-        if (written.Kind == JsonTypeInfoKind.None || Nullable.GetUnderlyingType(written.Type) is not null)
+        if (written.Kind is JsonTypeInfoKind.None or JsonTypeInfoKind.Union || Nullable.GetUnderlyingType(written.Type) is not null)
             return null;
         if (written.Kind != JsonTypeInfoKind.Object)
             return StateOf(written.Type).FirstOrDefault(static member => !IsOfFramework(member)) is { } own
@@ -171,6 +171,7 @@ internal static class JsonLosses
         Kept(type)
             .Select(static property => property.PropertyType)
             .Concat(type.PolymorphismOptions?.DerivedTypes.Select(static derived => derived.DerivedType) ?? [])
+            .Concat(type.UnionCases.Select(static each => each.CaseType))
             .Append(type.ElementType ?? Nullable.GetUnderlyingType(type.Type))
             .OfType<Type>();
 

@@ -44,6 +44,8 @@ internal sealed class JsonValueCheck
             plans[(declared.Type, value.GetType())] = plan = PlanOf(declared, value.GetType());
         if (plan.Loss is not null)
             throw new InvalidOperationException(plan.Loss);
+        if (plan.Union?.UnionDeconstructor?.Invoke(value) is ({ } caseType, var held))
+            return Visit(options.GetTypeInfo(caseType), held, depth + 1, seen);
         foreach ((JsonPropertyInfo member, JsonTypeInfo type) in plan.Members)
         {
             object? content = member.Get!(value);
@@ -92,7 +94,13 @@ internal sealed class JsonValueCheck
             JsonLosses.IsCollection(actual)
             && (written.Kind != JsonTypeInfoKind.Dictionary || typeof(IDictionary).IsAssignableFrom(actual));
         JsonTypeInfo? items = hasItems ? ToVisit(written.ElementType) : null;
-        return new Plan(JsonLosses.OfValue(written, actual), [.. members], items, items is null ? null : JsonLosses.DefaultOf(actual));
+        return new Plan(
+            JsonLosses.OfValue(written, actual),
+            [.. members],
+            items,
+            items is null ? null : JsonLosses.DefaultOf(actual),
+            written.Kind == JsonTypeInfoKind.Union ? written : null
+        );
     }
 
     // Only object, Nullable and the types of [JsonDerivedType] are written as another type than the declared one.
@@ -109,5 +117,11 @@ internal sealed class JsonValueCheck
         type is not null && options.TryGetTypeInfo(type, out JsonTypeInfo? found) && JsonLosses.DependOnValue(found) ? found : null;
 
     /// <summary>Represents what to do with the objects of one type at places with one declared type.</summary>
-    private sealed record Plan(string? Loss, (JsonPropertyInfo Member, JsonTypeInfo Type)[] Members, JsonTypeInfo? Items, object? Default);
+    private sealed record Plan(
+        string? Loss,
+        (JsonPropertyInfo Member, JsonTypeInfo Type)[] Members,
+        JsonTypeInfo? Items,
+        object? Default,
+        JsonTypeInfo? Union
+    );
 }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 
 namespace Moldau.Streams.Formats;
@@ -34,6 +35,10 @@ internal static class HiddenState
         List<HiddenMember> hidden = [];
         if (type.HasElementType)
             inner.Add(type.GetElementType()!);
+        else if (type.IsDefined(typeof(UnionAttribute)))
+            inner.AddRange(
+                type.GetConstructors().SelectMany(static each => each.GetParameters()).Select(static each => each.ParameterType)
+            );
         else if (IsCollection(type) || IsKnownToJson(type))
             inner.AddRange(Levels(type).SelectMany(static level => level.GenericTypeArguments));
 

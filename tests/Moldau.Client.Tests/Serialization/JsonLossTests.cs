@@ -39,6 +39,18 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
     }
 
     [Fact]
+    public void A_union_is_checked_by_its_case()
+    {
+        Same<Tender>("cash");
+        Same<Tender>(new Payment(5));
+        Same(default(Tender));
+        Assert.Equal(new Payment(5), Read<Tender>("""{"Cents":5}""").Value);
+        Assert.Empty(log.Lines);
+        Refused<Tender>(new Card(5, "4111"), "without Number");
+        Refused(new Cart { Anything = new Tender(new Card(5, "4111")) }, "without Number");
+    }
+
+    [Fact]
     public void Public_fields_and_properties_of_collections_are_refused()
     {
         Refused(new Mixed { Count = 3 }, "the field", "Count");
@@ -133,7 +145,7 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
     [Fact]
     public void The_check_of_a_value_allocates_nothing()
     {
-        var check = new JsonValueCheck(options.GetTypeInfo(typeof(Cart)));
+        var check = new JsonValueCheck(options.GetTypeInfo<Cart>());
         var cart = new Cart { Payment = new Cash(1), Earlier = [new Payment(2)] };
         check.Run(cart);
         check.Run(cart);
@@ -255,7 +267,7 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
                 new SerializationContext("orders", RecordPart.Value) { Losses = new ReadLossLog(log) }
             );
 
-    private void Same<T>(T value) => Assert.Equal(JsonSerializer.Serialize(value, options.GetTypeInfo(typeof(T))), Write(value));
+    private void Same<T>(T value) => Assert.Equal(JsonSerializer.Serialize(value, options.GetTypeInfo<T>()), Write(value));
 
     private void Refused<T>(T value, params string[] reasons)
     {
@@ -357,6 +369,8 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
 
     internal sealed record Circle(Payment Price) : Shape;
 
+    internal union Tender(Payment, string);
+
     internal sealed record Twins([property: JsonPropertyName("a")] int Small, [property: JsonPropertyName("A")] int Large);
 
     internal sealed class Cart
@@ -421,6 +435,6 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
     [JsonSerializable(typeof(Shape)), JsonSerializable(typeof(Mixed)), JsonSerializable(typeof(Page)), JsonSerializable(typeof(Open))]
     [JsonSerializable(typeof(List<Account>)), JsonSerializable(typeof(Shelf)), JsonSerializable(typeof(Twins))]
     [JsonSerializable(typeof(IEnumerable<Payment>)), JsonSerializable(typeof(Receipt)), JsonSerializable(typeof(Offer))]
-    [JsonSerializable(typeof(Bundle))]
+    [JsonSerializable(typeof(Bundle)), JsonSerializable(typeof(Tender))]
     internal sealed partial class LossJson : JsonSerializerContext;
 }
