@@ -22,6 +22,7 @@ internal sealed class LogLevels : ILoggerFactory
     /// <summary>Gets the level of each logger.</summary>
     public IEnumerable<KeyValuePair<string, LevelSetting>> All =>
         loggers
+            .ToArray()
             .OrderBy(static each => each.Key, StringComparer.Ordinal)
             .Select(static each => KeyValuePair.Create(each.Key, each.Value.Setting));
 

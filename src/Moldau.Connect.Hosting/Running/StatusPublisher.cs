@@ -71,7 +71,8 @@ internal sealed class StatusPublisher(Herder herder)
                 ? null
                 : new JsonObject(
                     runner
-                        .Context.Gauges.OrderBy(static each => each.Key, StringComparer.Ordinal)
+                        .Context.Gauges.ToArray()
+                        .OrderBy(static each => each.Key, StringComparer.Ordinal)
                         .Select(static each => KeyValuePair.Create(each.Key, (JsonNode?)each.Value))
                 ).ToJsonString(),
         };

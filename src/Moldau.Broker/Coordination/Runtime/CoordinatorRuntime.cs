@@ -64,7 +64,7 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
             cluster = changed;
             if (change.IsEmpty)
                 return;
-            foreach ((_, ShardLoop<TShard> shard) in shards.OrderBy(shard => shard.Key))
+            foreach ((_, ShardLoop<TShard> shard) in shards.ToArray().OrderBy(shard => shard.Key))
                 shard.ClusterChanged(changed, change);
         }
     }
@@ -161,7 +161,9 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
 
     /// <summary>Runs an operation on every shard of this node.</summary>
     public Task<IReadOnlyList<T>> ExecuteOnAllAsync<T>(ShardOperation<TShard> operation, Func<ErrorCode, T> onError) =>
-        TaskResults.InOrderAsync(shards.OrderBy(shard => shard.Key).Select(shard => shard.Value.ExecuteAsync(operation, onError)));
+        TaskResults.InOrderAsync(
+            shards.ToArray().OrderBy(shard => shard.Key).Select(shard => shard.Value.ExecuteAsync(operation, onError))
+        );
 
     private void Load(PartitionLeadership leadership)
     {

@@ -65,6 +65,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         (History Group, WatchedPosition[] Positions)[] all =
         [
             .. groups
+                .ToArray()
                 .OrderBy(static each => each.Key, StringComparer.Ordinal)
                 .Select(each => (each.Value, each.Value.Positions(partitions))),
         ];

@@ -67,7 +67,7 @@ internal static class GroupListCommand
         else
             listing.Write(session.Json);
         WarnOfUnknown(lags ?? []);
-        foreach ((string group, ErrorCode error) in refused.OrderBy(static each => each.Key, StringComparer.Ordinal))
+        foreach ((string group, ErrorCode error) in refused.ToArray().OrderBy(static each => each.Key, StringComparer.Ordinal))
         {
             Action<string> tell = Fails(error) ? Terminal.Error : Terminal.Warning;
             tell(
