@@ -3,7 +3,7 @@ using Moldau.Processes;
 using OutboxBench;
 
 // bench/README.md describes the parts. Each argument is a part with its size, such as drain=5000000.
-string[] parts = args.Length > 0 ? args : ["throughput=10000", "latency=4000", "wolverine-latency=4000", "drain=5000000"];
+string[] parts = args.Length > 0 ? args : ["throughput=10000", "latency=4000", "drain=5000000"];
 int statements = Array.Find(parts, IsSetting) is { } setting ? int.Parse(setting.Split('=')[1], CultureInfo.InvariantCulture) : 0;
 await using PostgresServer postgres = await PostgresServer.StartedAsync(
     "shared_buffers = 512MB",
@@ -23,11 +23,12 @@ foreach (string[] part in parts.Where(static part => !IsSetting(part)).Select(st
         {
             "throughput" => trials.ThroughputAsync(size),
             "moldau-throughput" => trials.MoldauThroughputAsync(size),
+            "wolverine-throughput" => trials.WolverineThroughputAsync(size),
             "latency" => trials.LatencyAsync(size),
             "wolverine-latency" => trials.WolverineLatencyAsync(size),
             "drain" => trials.DrainAsync(size),
             _ => throw new ArgumentException(
-                $"unknown part '{part[0]}': throughput, moldau-throughput, latency, wolverine-latency or drain"
+                $"unknown part '{part[0]}': throughput, moldau-throughput, wolverine-throughput, latency, wolverine-latency or drain"
             ),
         }
     );

@@ -24,12 +24,14 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
 
     public async Task ThroughputAsync(int orders)
     {
-        await ThroughputAsync("Wolverine", static place => WolverineShop.StartAsync(place, listens: true), orders);
         await MoldauThroughputAsync(orders);
         await ThroughputAsync("Moldau, batch handler", MoldauShop.StartWithBatchWorkerAsync, orders);
     }
 
     public Task MoldauThroughputAsync(int orders) => ThroughputAsync("Moldau", MoldauShop.StartWithWorkerAsync, orders);
+
+    public Task WolverineThroughputAsync(int orders) =>
+        ThroughputAsync("Wolverine", static place => WolverineShop.StartAsync(place, listens: true), orders);
 
     /// <summary>Measures from the first order until the last invoice has committed.</summary>
     private async Task ThroughputAsync(string name, Func<Place, Task<Shop>> start, int orders)
