@@ -113,9 +113,11 @@ internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory dea
                 Discard();
             }
 
-            // Continues where the empty task has ended: on the scheduler.
+            // Continues where the empty task has ended: on the scheduler. It may have ended before it is awaited.
             if (handled % EventsPerTurn == 0)
-                await scheduler.Start(name, static () => Task.CompletedTask);
+                await scheduler
+                    .Start(name, static () => Task.CompletedTask)
+                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
 
