@@ -177,16 +177,25 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         await TablesNode.UntilAsync(node.RunAsync, topic, static table => table.GetProperty("state").GetString() == "paused");
         // The lag counts from when the worker sees the record. Its timestamp keeps retention from deleting it meanwhile.
         long writtenMs = DateTimeOffset.UtcNow.AddMinutes(30).ToUnixTimeMilliseconds();
-        (
-            await node.RunWithInputAsync($$"""{"value":"late","timestamp":{{writtenMs}}}""", "produce", topic, "--format", "json")
-        ).Succeeded();
+        await ProduceLateAsync();
         (await node.RunAsync("topic", "alter", topic, "--config", "retention.ms=1000", "--yes")).Succeeded();
 
         await Visit.UntilAsync(async () =>
-            (await node.RunAsync("cluster", "status")).Output.Contains($"  table-behind: Table {topic} is paused", StringComparison.Ordinal)
-        );
+        {
+            // The worker writes records until it has read of the pause.
+            await ProduceLateAsync();
+            return (await node.RunAsync("cluster", "status")).Output.Contains(
+                $"  table-behind: Table {topic} is paused",
+                StringComparison.Ordinal
+            );
+        });
 
         (await node.RunAsync("table", "delete", topic)).Succeeded();
+
+        async Task ProduceLateAsync() =>
+            (
+                await node.RunWithInputAsync($$"""{"value":"late","timestamp":{{writtenMs}}}""", "produce", topic, "--format", "json")
+            ).Succeeded();
     }
 
     [Fact]
