@@ -23,6 +23,9 @@ internal sealed class ActionQueue
     private int room;
     private bool isOpen;
 
+    /// <summary>Gets whether this thread works for a request.</summary>
+    public static bool IsOpen => current is { isOpen: true };
+
     /// <summary>
     /// Adds an action to the queue of the calling thread. False if the thread handles no request or its queue is full: the caller then runs
     /// the action elsewhere.

@@ -113,11 +113,14 @@ internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory dea
                 Discard();
             }
 
-            // Continues where the empty task has ended: on the scheduler. It may have ended before it is awaited.
+            // Continues where the empty task has ended: on the scheduler. The thread of a request is left even if it has ended already.
             if (handled % EventsPerTurn == 0)
+            {
+                ConfigureAwaitOptions leaving = ActionQueue.IsOpen ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None;
                 await scheduler
                     .Start(name, static () => Task.CompletedTask)
-                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    .ConfigureAwait(leaving | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            }
         }
     }
 
