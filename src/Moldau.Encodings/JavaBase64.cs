@@ -6,11 +6,11 @@ internal static class JavaBase64
     /// <summary>Returns the bytes of padded Base64; null if the text is not that.</summary>
     public static byte[]? Decode(string text)
     {
-        // With digits in place of the padding, the unused bits are in extra bytes.
         text = text.TrimEnd();
         string digits = text.TrimEnd('=');
         int padding = text.Length - digits.Length;
         byte[] bytes = new byte[text.Length];
+        // With digits in place of the padding, the unused bits land in extra bytes, which are cut off.
         return padding <= 2 && Convert.TryFromBase64String(digits.PadRight(text.Length, 'A'), bytes, out int length)
             ? bytes[..(length - padding)]
             : null;

@@ -113,7 +113,8 @@ internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory dea
                 Discard();
             }
 
-            // Continues where the empty task has ended: on the scheduler. The thread of a request is left even if it has ended already.
+            // Awaiting an empty task moves the loop to the scheduler. That task may be complete before the await, so a yield is forced
+            // on the thread of a request.
             if (handled % EventsPerTurn == 0)
             {
                 ConfigureAwaitOptions leaving = ActionQueue.IsOpen ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None;
