@@ -13,6 +13,8 @@ namespace Moldau.ObjectStores.S3;
 /// </summary>
 internal sealed class S3ObjectStore : BoundedObjectStore
 {
+    private const int PutAttempts = 4;
+
     private readonly StoreSettings settings;
     private readonly S3Connection connection;
     private readonly Lazy<AmazonS3Client> client;
@@ -44,7 +46,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         await CheckEncryptionAsync(cancellation);
         try
         {
-            await SendObjectAsync(name, content, replaces, cancellation);
+            await PutObjectAsync(name, content, replaces, cancellation);
             return true;
         }
         catch (AmazonS3Exception failure) when (!replaces && failure.StatusCode == HttpStatusCode.PreconditionFailed)
@@ -159,10 +161,30 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             : RequireEncryptionAsync(
                 StoreKeys.Encryption,
                 async name =>
-                    (await SendObjectAsync(name, Array.Empty<byte>(), replaces: true, cancellation)).ServerSideEncryptionMethod?.Value
+                    (await PutObjectAsync(name, Array.Empty<byte>(), replaces: true, cancellation)).ServerSideEncryptionMethod?.Value
                     == encryption.Value,
                 cancellation
             );
+
+    private async Task<PutObjectResponse> PutObjectAsync(
+        string name,
+        ReadOnlyMemory<byte> content,
+        bool replaces,
+        CancellationToken cancellation
+    )
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await SendObjectAsync(name, content, replaces, cancellation);
+            }
+            catch (AmazonS3Exception failure) when (failure.ErrorCode == "AccessDenied" && attempt < PutAttempts)
+            {
+                // MinIO also answers so if the deletion of a neighbour removes their folder during the write. Nothing has been written.
+            }
+        }
+    }
 
     private Task<PutObjectResponse> SendObjectAsync(
         string name,

@@ -24,6 +24,9 @@ internal sealed class FakeService : IAsyncDisposable
 
     public ConcurrentQueue<string> Requests { get; } = new();
 
+    /// <summary>Gets answers that are each given once, before the usual one.</summary>
+    public ConcurrentQueue<string> FirstAnswers { get; } = new();
+
     public static string Answer(string status, string body = "", string type = "application/xml", int? length = null) =>
         $"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Type: {type}\r\nContent-Length: {length ?? body.Length}\r\n\r\n{body}";
 
@@ -35,7 +38,7 @@ internal sealed class FakeService : IAsyncDisposable
         ended.Dispose();
     }
 
-    private async Task ServeAsync(string answer, TimeSpan bodyDelay)
+    private async Task ServeAsync(string usual, TimeSpan bodyDelay)
     {
         while (true)
         {
@@ -45,6 +48,7 @@ internal sealed class FakeService : IAsyncDisposable
             while (await reader.ReadLineAsync(ended.Token) is { Length: > 0 } line)
                 head.Add(line);
             Requests.Enqueue(string.Join('\n', head));
+            string answer = FirstAnswers.TryDequeue(out string? first) ? first : usual;
             int atOnce = bodyDelay == TimeSpan.Zero ? answer.Length : answer.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4;
             await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(answer[..atOnce]), ended.Token);
             await Task.Delay(bodyDelay, ended.Token);

@@ -34,6 +34,28 @@ public sealed class S3AnswerTests
         Assert.DoesNotContain("token-42", message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_write_that_MinIO_denies_during_a_deletion_beside_it_is_sent_again_with_its_condition()
+    {
+        await using var service = new FakeService(FakeService.Answer("200 OK"));
+        service.FirstAnswers.Enqueue(Forbidden("AccessDenied"));
+        using IObjectStore store = Open(service);
+        Assert.True(await store.PutIfAbsentAsync("a", Bytes(100), Token));
+        Assert.Equal(2, service.Requests.Count);
+        Assert.All(service.Requests, static head => Assert.Matches(@"(?is)^(?=.*If-None-Match: \*)(?=.*Content-Length: 100\b)", head));
+    }
+
+    [Theory]
+    [InlineData("AccessDenied", 4)]
+    [InlineData("SignatureDoesNotMatch", 1)]
+    public async Task A_write_that_stays_forbidden_is_denied(string code, int requests)
+    {
+        await using var service = new FakeService(Forbidden(code));
+        using IObjectStore store = Open(service);
+        await FailsAsync(ObjectStoreFailure.Denied, () => store.PutAsync("a", Bytes(100), Token));
+        Assert.Equal(requests, service.Requests.Count);
+    }
+
     [Theory]
     [InlineData("206 Partial Content", 10, ObjectStoreFailure.Unavailable)]
     [InlineData("200 OK", 3, ObjectStoreFailure.Invalid)]
@@ -74,6 +96,8 @@ public sealed class S3AnswerTests
             StringComparison.Ordinal
         );
     }
+
+    private static string Forbidden(string code) => FakeService.Answer("403 Forbidden", $"<Error><Code>{code}</Code></Error>");
 
     private static IObjectStore Open(FakeService service, params string[] keys) =>
         OpenUrl(
