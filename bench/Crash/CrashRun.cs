@@ -55,7 +55,6 @@ internal sealed class CrashRun(CrashOptions options, NodeProgram program, Action
 
     private async Task PrepareAsync(string bootstrap, CrashClient[] clients, CancellationToken token)
     {
-        _ = PackagedLibrdkafka.Version;
         await CrashTopics.CreateAsync(bootstrap, clients);
         if (options.PreloadMebibytes == 0)
             return;

@@ -18,7 +18,6 @@ internal sealed class ConfluentCrashClient(string name, string bootstrap, IWorkl
 
     public override void Start()
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ProducerConfig
         {
             BootstrapServers = bootstrap,

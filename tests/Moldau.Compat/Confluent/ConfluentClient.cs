@@ -1,7 +1,6 @@
 using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Moldau.Processes;
 
 namespace Moldau.Compat.Confluent;
 
@@ -16,7 +15,7 @@ internal sealed class ConfluentClient
     public ConfluentClient(string bootstrap)
     {
         _bootstrap = bootstrap;
-        Assert.StartsWith("2.16.", PackagedLibrdkafka.Version);
+        Assert.StartsWith("2.16.", Library.VersionString);
     }
 
     public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(60);

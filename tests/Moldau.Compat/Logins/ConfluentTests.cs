@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
 using Moldau.Compat.Confluent;
-using Moldau.Processes;
 
 namespace Moldau.Compat.Logins;
 
@@ -17,7 +16,7 @@ public sealed partial class ConfluentTests
     public ConfluentTests(SharedCluster shared)
     {
         _shared = shared;
-        Assert.StartsWith("2.16.", PackagedLibrdkafka.Version);
+        Assert.StartsWith("2.16.", Library.VersionString);
     }
 
     [Theory]

@@ -47,7 +47,7 @@ public sealed class SampleTests(NodeFixture node)
             "csharp",
             "hello.cs",
             "mkdir lib && ln -s \"$1\" lib/librdkafka.so && LD_LIBRARY_PATH=$PWD/lib dotnet run --disable-build-servers hello.cs",
-            PackagedLibrdkafka.PortableBuild
+            Path.Join(AppContext.BaseDirectory, "runtimes", "linux-x64", "native", "centos8-librdkafka.so")
         );
 
     private async Task RunAsync(string page, string language, string file, string command, params string[] arguments)

@@ -29,7 +29,6 @@ internal sealed class KeyedCell()
 
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
-        _ = PackagedLibrdkafka.Version;
         await using TestTopic topic = await TestTopic.CreateAsync(broker, TestTopic.Unique(Name), Partitions);
         var config = new ProducerConfig
         {

@@ -12,7 +12,6 @@ internal static class ConfluentOrders
     /// <summary>Writes orders, with a report for each, and returns the time from the second one on.</summary>
     public static TimeSpan Produce(TestTopic topic, int records)
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ProducerConfig
         {
             BootstrapServers = topic.EndPoint.ToString(),
@@ -75,7 +74,6 @@ internal static class ConfluentOrders
     /// <param name="isCommittedByLoop">Whether the caller stores the offset of each record that it has handled.</param>
     public static IConsumer<string, Order> Open(TestTopic topic, bool isCommittedByLoop)
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ConsumerConfig
         {
             BootstrapServers = topic.EndPoint.ToString(),

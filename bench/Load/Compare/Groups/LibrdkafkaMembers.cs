@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Moldau.Load.Compare.Brokers;
-using Moldau.Processes;
 
 namespace Moldau.Load.Compare.Groups;
 
@@ -29,7 +28,6 @@ internal sealed class LibrdkafkaMembers(TestTopic topic, GroupWatch watch) : ISt
 
     private void Run(int member)
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ConsumerConfig
         {
             BootstrapServers = topic.EndPoint.ToString(),

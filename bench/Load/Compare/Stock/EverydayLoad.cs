@@ -33,7 +33,6 @@ internal sealed class EverydayLoad : IAsyncDisposable
 
     public EverydayLoad(string bootstrap, TestTopic topic)
     {
-        _ = PackagedLibrdkafka.Version;
         producing = Run(() => Produce(bootstrap, topic));
         consuming = Run(() => Consume(bootstrap, topic));
     }

@@ -32,7 +32,6 @@ internal sealed class LibrdkafkaClient : StockClient
 
     private static TimeSpan Produce(TestTopic topic, StockLoad load)
     {
-        _ = PackagedLibrdkafka.Version;
         ProducerConfig config = load.IsAsItComes
             ? new ProducerConfig
             {
@@ -91,7 +90,6 @@ internal sealed class LibrdkafkaClient : StockClient
 
     private static TimeSpan Consume(TestTopic topic, StockLoad load)
     {
-        _ = PackagedLibrdkafka.Version;
         ConsumerConfig config = load.IsAsItComes
             ? new ConsumerConfig { BootstrapServers = topic.EndPoint.ToString(), GroupId = "load" }
             : new ConsumerConfig

@@ -41,7 +41,6 @@ internal sealed class SteadyLoad : IAsyncDisposable
     /// <param name="isImpatient">Whether it gets the timeouts for frozen brokers from docs/monitoring/tuning.md.</param>
     public static SteadyLoad OfLibrdkafka(string bootstrap, TestTopic topic, bool isImpatient)
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ProducerConfig { BootstrapServers = bootstrap, EnableIdempotence = true };
         if (isImpatient)
             (config.SocketTimeoutMs, config.SocketConnectionSetupTimeoutMs) = (3000, 2000);

@@ -19,7 +19,6 @@ internal sealed class WideLoad : IDisposable
 
     public WideLoad(string bootstrap, string topic)
     {
-        _ = PackagedLibrdkafka.Version;
         var config = new ProducerConfig
         {
             BootstrapServers = bootstrap,
