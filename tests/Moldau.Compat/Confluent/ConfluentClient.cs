@@ -36,6 +36,15 @@ internal sealed class ConfluentClient
         return new ProducerBuilder<byte[]?, byte[]?>(config).SetLogHandler(log ?? Quiet).Build();
     }
 
+    /// <summary>Returns a producer that writes each record once while leaders change, to the partitions that Java would choose.</summary>
+    public IProducer<byte[]?, byte[]?> ExactProducer() =>
+        Producer(static config =>
+        {
+            // With more requests in flight, librdkafka may renumber batches that the broker has already: see FINDINGS.md.
+            (config.EnableIdempotence, config.MaxInFlight) = (true, 1);
+            (config.MessageTimeoutMs, config.ReconnectBackoffMaxMs, config.Partitioner) = (600_000, 500, Partitioner.Murmur2Random);
+        });
+
     public ConsumerBuilder<byte[], byte[]> Consumer(string group, Action<ConsumerConfig>? adjust = null)
     {
         var config = new ConsumerConfig

@@ -61,9 +61,7 @@ internal sealed class RunningSums : IAsyncDisposable
                     return new JavaApplication(peer, classes, "org.apache.kafka.streams.tests.StreamsNamedRepartitionTest", file);
                 }),
         ];
-        _producer = client.Producer(static config =>
-            (config.EnableIdempotence, config.MessageTimeoutMs, config.ReconnectBackoffMaxMs) = (true, 180_000, 500)
-        );
+        _producer = client.ExactProducer();
     }
 
     public async Task CreateTopicsAsync()

@@ -34,9 +34,7 @@ internal sealed class AllGroups : IAsyncDisposable
     {
         (_client, _replicas) = (client, replicas);
         _admin = KafkaClient.Create(bootstrap);
-        _producer = client.Producer(static config =>
-            (config.EnableIdempotence, config.MessageTimeoutMs, config.ReconnectBackoffMaxMs) = (true, 180_000, 500)
-        );
+        _producer = client.ExactProducer();
         _share = new SharingMembers(_admin, Topic);
         _sums = new RunningSums(peer, client, bootstrap, replicas, "group.protocol=streams");
     }

@@ -25,11 +25,7 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
         Customers = 16,
         OrdersOfEach = 5;
     private static readonly DateTimeOffset First = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private readonly IProducer<byte[]?, byte[]?> _producer = client.Producer(static config =>
-    {
-        (config.EnableIdempotence, config.MessageTimeoutMs, config.ReconnectBackoffMaxMs) = (true, 600_000, 500);
-        config.Partitioner = Partitioner.Murmur2Random;
-    });
+    private readonly IProducer<byte[]?, byte[]?> _producer = client.ExactProducer();
     private readonly CommittedRecords _customers = new(client, CustomerChangelog, Partitions),
         _sums = new(client, RevenueChangelog, Partitions);
     private readonly List<string> _suspicious = [],
