@@ -181,7 +181,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             }
             catch (AmazonS3Exception failure) when (failure.ErrorCode == "AccessDenied" && attempt < PutAttempts)
             {
-                // MinIO also answers so if the deletion of a neighbour removes their folder during the write. Nothing has been written.
+                // MinIO denies a write whose folder a concurrent deletion has just removed. Nothing was written, so it is safe to repeat.
             }
         }
     }
