@@ -1,6 +1,5 @@
 package kafka.server;
 
-import java.io.File;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,7 +17,6 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.metadata.KafkaConfigSchema;
-import org.apache.kafka.metadata.bootstrap.BootstrapDirectory;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.authorizer.Authorizer;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -38,20 +36,11 @@ public class ControllerServer {
         this.shared = shared;
         this.schema = schema;
         this.bootstrap = bootstrap;
+        shared.bootstrapWith(bootstrap);
     }
 
     public void startup() {
-        KafkaConfig config = config();
-        File log = new File(config.metadataLogDir(), "__cluster_metadata-0/00000000000000000000.log");
-        if (!log.exists() && bootstrap != null) {
-            try {
-                File old = new File(config.metadataLogDir(), "bootstrap.checkpoint");
-                if (!old.exists() || old.delete()) new BootstrapDirectory(config.metadataLogDir()).writeBinaryFile(bootstrap);
-            } catch (Exception error) {
-                throw new IllegalStateException("cannot write bootstrap.checkpoint", error);
-            }
-        }
-        firstPort.complete(shared.process().port(config.controllerListenerNames().get(0)));
+        firstPort.complete(shared.process().port(config().controllerListenerNames().get(0)));
         up = true;
         shared.start(false);
     }

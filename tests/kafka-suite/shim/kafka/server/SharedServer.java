@@ -1,6 +1,8 @@
 package kafka.server;
 
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,6 +29,8 @@ import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.image.loader.MetadataLoader;
+import org.apache.kafka.metadata.bootstrap.BootstrapDirectory;
+import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.metadata.properties.MetaPropertiesEnsemble;
 import org.apache.kafka.server.ProcessRole;
 import org.apache.kafka.server.ServerSocketFactory;
@@ -47,6 +51,7 @@ public class SharedServer {
     private final NodeProcess process;
     private final Wire wire;
     private final Option<Plugin<Authorizer>> authorizer;
+    private BootstrapMetadata firstRecords;
     private MetadataLoader loader;
     private boolean brokerUp;
     private boolean controllerUp;
@@ -163,7 +168,24 @@ public class SharedServer {
         else
             controllerUp = true;
         STARTED.add(this);
+        if (!process.running()) writeFirstRecords();
         process.start(quorum());
+    }
+
+    /** Sets the records that a new cluster begins with. Kafka's controller takes them from the test, and a process from a file. */
+    synchronized void bootstrapWith(BootstrapMetadata records) {
+        firstRecords = records;
+    }
+
+    // Either role may be the one that starts the process.
+    private void writeFirstRecords() {
+        Path directory = Path.of(config.metadataLogDir());
+        if (firstRecords == null || Files.exists(directory.resolve("__cluster_metadata-0/00000000000000000000.log"))) return;
+        try {
+            new BootstrapDirectory(directory.toString()).writeBinaryFile(firstRecords);
+        } catch (Exception error) {
+            throw new IllegalStateException("cannot write bootstrap.checkpoint", error);
+        }
     }
 
     /** The roles share one process, so a combined node whose broker is stopped loses its controller as well. */
