@@ -39,6 +39,21 @@ public sealed class GroupTests
     }
 
     [Fact]
+    public async Task No_worker_shows_a_connector_as_stopped_once_it_has_been_resumed()
+    {
+        await using Scene scene = await Scene.StartAsync();
+        TestConnect[] workers = [scene.Worker, await scene.AddWorkerAsync()];
+        await scene.RunAsync("s", "connector.class=test.Source");
+        foreach (TestConnect worker in workers)
+        {
+            await scene.StopAsync("s");
+            Assert.Equal(202, (await Scene.SendAsync(worker.Http, "PUT", "/connectors/s/resume")).Status);
+            Assert.DoesNotContain("STOPPED", (await Scene.SendAsync(worker.Http, "GET", "/connectors/s/status")).Text);
+            await worker.WaitForAsync("s", "RUNNING");
+        }
+    }
+
+    [Fact]
     public async Task Of_concurrent_creations_on_two_workers_one_succeeds()
     {
         const string Body = """{"name":"s","config":{"connector.class":"test.Source"}}""";

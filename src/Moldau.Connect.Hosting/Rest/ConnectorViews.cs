@@ -110,10 +110,14 @@ internal sealed class ConnectorViews(Herder herder)
             ["type"] = TypeOf(entry),
         };
 
-        JsonObject Of(JobId job) =>
-            herder.Statuses.StatusOf(job, stored) is var status && restart?.Covers(job, status.State) == true
-                ? State(job, status with { State = JobState.Restarting, Trace = null })
-                : State(job, status);
+        JsonObject Of(JobId job)
+        {
+            JobStatus status = herder.Statuses.StatusOf(job, stored);
+            // STOPPED promises that the offsets are final, so it ends with the request, not when the owner has seen that.
+            bool isResumed = status.State == JobState.Stopped && entry.Target != TargetState.Stopped;
+            bool restarts = isResumed || restart?.Covers(job, status.State) == true;
+            return State(job, restarts ? status with { State = JobState.Restarting, Trace = null } : status);
+        }
     }
 
     private static JsonObject TaskId(string name, int task) => new() { ["connector"] = name, ["task"] = task };

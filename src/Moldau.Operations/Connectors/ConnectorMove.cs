@@ -19,7 +19,7 @@ internal sealed record MovePlan(
 )
 {
     /// <summary>Gets whether an earlier run has finished the move.</summary>
-    public bool IsDone => Old.IsStopped && New is { Own.State: not ("STOPPED" or "UNASSIGNED") };
+    public bool IsDone => Old.IsStopped && New is { Own.State: not "STOPPED" };
 }
 
 /// <summary>Moves a connector between two Connect clusters over REST: check, stop, copy the offsets, start.</summary>
@@ -48,8 +48,8 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
     public async Task<MovePlan> PlanAsync(IReadOnlyDictionary<string, string> changes)
     {
         (JsonNode oldRoot, JsonNode newRoot) = (await RootAsync(source), await RootAsync(target));
-        ConnectorStatus old = await source.FindAsync(name, cancellation) ?? throw Refusal($"{source.Address} has no connector '{name}'");
-        ConnectorStatus? present = await target.FindAsync(name, cancellation);
+        ConnectorStatus old = await SettledAsync(source) ?? throw Refusal($"{source.Address} has no connector '{name}'");
+        ConnectorStatus? present = await SettledAsync(target);
         if (present is not null && (present.Class.Split('.')[^1] != old.Class.Split('.')[^1] || (!present.IsStopped && !old.IsStopped)))
             throw Refusal(
                 $"{target.Address} has a connector '{name}' too, which is of another class or not stopped. Are both addresses of one cluster?"
@@ -108,10 +108,11 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         }
         // A task counts as running before it has reached its system, so it is looked at twice.
         await WaitAsync(target, "started", static connector =>
-            connector.Worst.State is not ("STOPPED" or "UNASSIGNED") && (connector.Tasks.Count > 0 || connector.Own.State != "RUNNING")
+            connector.Worst is { IsChanging: false, State: not "STOPPED" }
+            && (connector.Tasks.Count > 0 || connector.Own.State != "RUNNING")
         );
         await Task.Delay(LastCommit, target.Time, cancellation);
-        return await WaitAsync(target, "present", static _ => true);
+        return await WaitAsync(target, "started", static connector => !connector.Worst.IsChanging);
     }
 
     private static void Apply(IReadOnlyDictionary<string, string> changes, MovePlan plan, bool isToMoldau)
@@ -196,6 +197,12 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         if (!AreEqual(offsets, await target.OffsetsAsync(name, cancellation)))
             throw Refusal($"{target.Address} has other offsets than it was given, so the connector was not started there");
     }
+
+    // A worker answers a change before it carries it out, and until then nothing tells whether the connector will run.
+    private async Task<ConnectorStatus?> SettledAsync(ConnectApi cluster) =>
+        await cluster.FindAsync(name, cancellation) is var found && found is { Own.IsChanging: true }
+            ? await WaitAsync(cluster, "running or stopped", static connector => !connector.Own.IsChanging)
+            : found;
 
     private async Task<ConnectorStatus> WaitAsync(ConnectApi cluster, string state, Func<ConnectorStatus, bool> isReached)
     {

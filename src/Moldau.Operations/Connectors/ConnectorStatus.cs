@@ -11,6 +11,9 @@ internal sealed record JobStatus(int? Task, string State, string Worker, string 
 {
     public string Name => Task is { } number ? $"task {number}" : "connector";
 
+    /// <summary>Gets whether the job is between two states, as for a moment after each change. One that retries has a cause.</summary>
+    public bool IsChanging => State == "UNASSIGNED" || (State == "RESTARTING" && Cause.Length == 0);
+
     public static JobStatus Read(JsonNode? json)
     {
         string[] lines = $"{json?["trace"]}".Split('\n', StringSplitOptions.TrimEntries);

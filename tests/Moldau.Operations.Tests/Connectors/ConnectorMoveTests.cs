@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Connect;
 using Moldau.Connect.Sinks;
@@ -10,6 +11,8 @@ namespace Moldau.Operations.Tests.Connectors;
 /// <summary>Runs two Connect clusters on one Kafka, with a source that follows a file.</summary>
 public sealed class ConnectorMoveTests : IAsyncLifetime
 {
+    private static readonly HttpMessageInvoker Network = new(new SocketsHttpHandler { UseProxy = false });
+
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("moldau-move-");
     private TestKafka kafka = null!;
     private TestConnect first = null!,
@@ -63,6 +66,34 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
             await MoveAsync(from, to);
             await AssertNextLineArrivesOnceAsync();
             await from.WaitForAsync("read", "STOPPED");
+        }
+    }
+
+    [Theory]
+    [InlineData("UNASSIGNED")]
+    [InlineData("RESTARTING")]
+    public async Task A_repeated_move_does_not_judge_by_a_connector_that_is_between_two_states(string state)
+    {
+        await second.Http.PostAsync("/connectors", new StringContent(await StoppedCopyAsync()));
+        await second.WaitForAsync("read", "STOPPED");
+        using (Changing target = new(second, state))
+            await MoveAsync(first, second, target);
+        await AssertNextLineArrivesOnceAsync();
+
+        // Both are stopped, and the second has the newer offsets.
+        await second.Http.PutAsync("/connectors/read/stop", null);
+        await second.WaitForAsync("read", "STOPPED");
+        foreach (TestConnect cluster in new[] { first, second })
+        {
+            using Changing changing = new(cluster, state);
+            KafkaException refusal = await Assert.ThrowsAsync<KafkaException>(() => MoveAsync(first, second, changing));
+            Assert.Contains("different offsets", refusal.Message, StringComparison.Ordinal);
+        }
+
+        async Task<string> StoppedCopyAsync()
+        {
+            JsonNode copy = JsonNode.Parse(await first.Http.GetStringAsync("/connectors/read/config"))!;
+            return $$"""{"name":"read","config":{{copy.ToJsonString()}},"initial_state":"STOPPED"}""";
         }
     }
 
@@ -145,12 +176,12 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
     private static async Task MoveAsync(
         TestConnect from,
         TestConnect to,
-        LosingAnswers? losing = null,
+        HttpMessageHandler? network = null,
         Dictionary<string, string>? changes = null
     )
     {
-        using ConnectApi source = new(from.Url, TimeSpan.FromMinutes(1), TimeProvider.System, losing);
-        using ConnectApi target = new(to.Url, TimeSpan.FromMinutes(1), TimeProvider.System, losing);
+        using ConnectApi source = new(from.Url, TimeSpan.FromMinutes(1), TimeProvider.System, network);
+        using ConnectApi target = new(to.Url, TimeSpan.FromMinutes(1), TimeProvider.System, network);
         ConnectorMove move = new("read", source, target, default) { LastCommit = TimeSpan.FromMilliseconds(10) };
         await move.RunAsync(await move.PlanAsync(changes ?? []), static _ => { });
     }
@@ -161,11 +192,23 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
         Assert.Equal($"line {lines}", await kafka.NextAsync<string>("lines"));
     }
 
+    /// <summary>Shows the connector of a cluster in a passing state the first time that it is asked for.</summary>
+    private sealed class Changing(TestConnect cluster, string state) : HttpMessageHandler
+    {
+        private bool hasShown;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (hasShown || request.RequestUri != new Uri(new Uri(cluster.Url), "/connectors/read/status"))
+                return await Network.SendAsync(request, cancellationToken);
+            hasShown = true;
+            return new() { Content = new StringContent($$"""{"connector":{"state":"{{state}}"},"tasks":[]}""") };
+        }
+    }
+
     /// <summary>Carries out each kind of change, and loses its first answer.</summary>
     private sealed class LosingAnswers : HttpMessageHandler
     {
-        private static readonly HttpMessageInvoker Network = new(new SocketsHttpHandler { UseProxy = false });
-
         public HashSet<string> Lost { get; } = [];
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
