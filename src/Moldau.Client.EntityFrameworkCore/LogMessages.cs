@@ -22,13 +22,17 @@ internal static partial class LogMessages
     [LoggerMessage(503, LogLevel.Critical, "Outbox of {Context}: the relay has stopped: {Reason}")]
     public static partial void RelayStopped(this ILogger logger, string context, string reason);
 
-    [LoggerMessage(504, LogLevel.Warning, "Outbox of {Context}: the relay resumes as it was told to, and sends {Records} records again")]
+    [LoggerMessage(
+        504,
+        LogLevel.Warning,
+        "Outbox of {Context}: the relay resumes as it was told to, and sends records again (records: {Records})"
+    )]
     public static partial void RelayResumed(this ILogger logger, string context, int records);
 
     [LoggerMessage(
         505,
         LogLevel.Error,
-        "Outbox of {Context}: parked {Records} records for topic '{Topic}', the first with message id {MessageId}: {Error}. Their keys wait for {Awaited}"
+        "Outbox of {Context}: parked records for topic '{Topic}' (records: {Records}), the first with message id {MessageId}: {Error}. Their keys wait for {Awaited}"
     )]
     public static partial void RecordsParked(
         this ILogger logger,
@@ -49,20 +53,24 @@ internal static partial class LogMessages
     [LoggerMessage(508, LogLevel.Warning, "Outbox of {Context}: {Error}. Its records are parked until it has one")]
     public static partial void PartitionOffline(this ILogger logger, string context, string error);
 
-    [LoggerMessage(509, LogLevel.Information, "Outbox of {Context}: {Records} parked records for topic '{Topic}' are tried again")]
+    [LoggerMessage(
+        509,
+        LogLevel.Information,
+        "Outbox of {Context}: the parked records for topic '{Topic}' are tried again (records: {Records})"
+    )]
     public static partial void RecordsReleased(this ILogger logger, string context, int records, string topic);
 
     [LoggerMessage(
         510,
         LogLevel.Error,
-        "Outbox of {Context}: {Records} records were added but never saved, and are not sent; the first has topic '{Topic}' and message id {MessageId}. Call SaveChanges after Add, on the context of the Outbox: a factory or AddScoped<IYours, YourContext>() creates a second one. To discard records on purpose, call ChangeTracker.Clear()"
+        "Outbox of {Context}: records were added but never saved, and are not sent (records: {Records}); the first has topic '{Topic}' and message id {MessageId}. Call SaveChanges after Add, on the context of the Outbox: a factory or AddScoped<IYours, YourContext>() creates a second one. To discard records on purpose, call ChangeTracker.Clear()"
     )]
     public static partial void RecordsUnsaved(this ILogger logger, string context, int records, string topic, Guid messageId);
 
     [LoggerMessage(
         10210,
         LogLevel.Error,
-        "Outbox of {Context}: {Records} records were added after a save and then cleared from the change tracker. The changes are committed, but the records are not sent; the first has topic '{Topic}' and message id {MessageId}. Add records in SavingChanges instead of SavedChanges, or save again before ChangeTracker.Clear()"
+        "Outbox of {Context}: records were added after a save and then cleared from the change tracker (records: {Records}). The changes are committed, but the records are not sent; the first has topic '{Topic}' and message id {MessageId}. Add records in SavingChanges instead of SavedChanges, or save again before ChangeTracker.Clear()"
     )]
     public static partial void RecordsDiscarded(this ILogger logger, string context, int records, string topic, Guid messageId);
 

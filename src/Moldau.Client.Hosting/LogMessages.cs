@@ -24,7 +24,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         301,
         LogLevel.Warning,
-        "The handler has failed for a batch of {Records} records, the first one from {Partition}, offset {Offset}; they are handled one by one"
+        "The handler has failed for a batch (records: {Records}) that begins at {Partition}, offset {Offset}; its records are handled one by one"
     )]
     public static partial void BatchFailed(this ILogger logger, Exception failure, int records, TopicPartition partition, long offset);
 
@@ -168,7 +168,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         332,
         LogLevel.Warning,
-        "Up to {Count} failed records of group '{Group}' wait in '{Topic}', which is no longer a retry topic of its worker. To handle them, add FormerRetryTopic(\"{Topic}\")"
+        "Failed records of group '{Group}' (at most {Count}) wait in '{Topic}', which is no longer a retry topic of its worker. To handle them, add FormerRetryTopic(\"{Topic}\")"
     )]
     public static partial void RetriesStranded(this ILogger logger, long count, string group, string topic);
 

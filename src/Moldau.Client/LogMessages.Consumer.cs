@@ -72,7 +72,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         221,
         LogLevel.Warning,
-        "Share group '{Group}': the consumer loses the locks of {Count} records of {Partition} that are not acknowledged, so that they are delivered again: {Reason}"
+        "Share group '{Group}': the consumer loses the locks of the records of {Partition} that are not acknowledged (records: {Count}), so that they are delivered again: {Reason}"
     )]
     public static partial void LocksLost(this ILogger logger, string group, int count, TopicPartition partition, string reason);
 

@@ -15,7 +15,7 @@ internal static partial class LogMessages
     )]
     public static partial void SessionFenced(this ILogger logger, TopicPartition partition);
 
-    [LoggerMessage(EventId = 11310, Level = LogLevel.Debug, Message = "Wrote {Key} with {Records} records")]
+    [LoggerMessage(EventId = 11310, Level = LogLevel.Debug, Message = "Wrote {Key} (records: {Records})")]
     public static partial void FileWritten(this ILogger logger, string key, int records);
 
     [LoggerMessage(EventId = 11311, Level = LogLevel.Error, Message = "The work '{Work}' of the object store has failed")]

@@ -172,7 +172,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         120,
         LogLevel.Information,
-        "{Partition}: compacted from offset {From} to {To}: {BytesRead} bytes read, {BytesWritten} written, {RecordsKept} of {RecordsRead} records kept"
+        "{Partition}: compacted from offset {From} to {To}: {BytesRead} bytes read, {BytesWritten} written, records kept: {RecordsKept} of {RecordsRead}"
     )]
     public static partial void Cleaned(
         ILogger logger,
@@ -192,7 +192,7 @@ internal static partial class LogMessages
     )]
     public static partial void CleaningAbandoned(ILogger logger, TopicPartition partition);
 
-    [LoggerMessage(122, LogLevel.Warning, "{Partition}: {Count} records without a key were removed from the compacted log")]
+    [LoggerMessage(122, LogLevel.Warning, "{Partition}: records without a key were removed from the compacted log (records: {Count})")]
     public static partial void RecordsWithoutKey(ILogger logger, TopicPartition partition, long count);
 
     [LoggerMessage(

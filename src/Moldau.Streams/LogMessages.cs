@@ -29,7 +29,7 @@ internal static partial class LogMessages
     )]
     public static partial void TasksAssigned(this ILogger logger, string application, int thread, string tasks, string standbys);
 
-    [LoggerMessage(606, LogLevel.Information, "{Application}: restoring {Tasks} tasks, {Records} records are left")]
+    [LoggerMessage(606, LogLevel.Information, "{Application}: restoring (tasks: {Tasks}, records left: {Records})")]
     public static partial void Restoring(this ILogger logger, string application, int tasks, long records);
 
     [LoggerMessage(607, LogLevel.Information, "{Application}: task {Task} runs, after {Time} for its offsets and its state")]

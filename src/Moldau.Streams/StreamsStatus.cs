@@ -99,7 +99,7 @@ public sealed class StreamsStatus
         string.Join(
             "; ",
             [
-                $"{Phase}: {Count(TaskRole.Running)} tasks run, {Count(TaskRole.Restoring)} restore {RecordsToRestore} records, {Count(TaskRole.Standby)} standbys",
+                $"{Phase}: {Count(TaskRole.Running)} tasks run, {Count(TaskRole.Restoring)} restore {RecordsToRestore} record{(RecordsToRestore == 1 ? "" : "s")}, {Count(TaskRole.Standby)} standbys",
                 .. Problems,
                 .. Watermarks.Where(static each => each.HeldBy is not null).Take(1).Select(static each => $"{each}"),
             ]

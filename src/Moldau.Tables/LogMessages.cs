@@ -22,7 +22,11 @@ internal static partial class LogMessages
     [LoggerMessage(9705, LogLevel.Information, "Table {Table} drops what it has not committed, and continues at its offsets: {Reason}")]
     public static partial void Superseded(this ILogger logger, string table, string reason);
 
-    [LoggerMessage(9706, LogLevel.Warning, "Table {Table}: {Count} records do not fit, and are in {Destination} with the reasons")]
+    [LoggerMessage(
+        9706,
+        LogLevel.Warning,
+        "Table {Table}: records do not fit, and are in {Destination} with the reasons (records: {Count})"
+    )]
     public static partial void ErrorRowsCommitted(this ILogger logger, string table, long count, string destination);
 
     [LoggerMessage(9707, LogLevel.Debug, "Table {Table} has committed {Rows} rows in {Files} files")]
@@ -70,7 +74,7 @@ internal static partial class LogMessages
     )]
     public static partial void NotReplayed(this ILogger logger, string location, int count);
 
-    [LoggerMessage(9718, LogLevel.Information, "Table {Table} has taken {Count} records from its errors, of which {Remaining} remain")]
+    [LoggerMessage(9718, LogLevel.Information, "Table {Table} has taken records from its errors (taken: {Count}, remaining: {Remaining})")]
     public static partial void Retried(this ILogger logger, string table, long count, long remaining);
 
     [LoggerMessage(9719, LogLevel.Information, "Table {Table}: {User} has asked to {Change}")]
@@ -88,7 +92,11 @@ internal static partial class LogMessages
     [LoggerMessage(9723, LogLevel.Warning, "Tables are at risk: {Problem}")]
     public static partial void LedgerAtRisk(this ILogger logger, string problem);
 
-    [LoggerMessage(9724, LogLevel.Warning, "{Count} records of {Topic} are skipped, because it has more than {Limit} names of tables")]
+    [LoggerMessage(
+        9724,
+        LogLevel.Warning,
+        "Records of {Topic} are skipped, because it has more than {Limit} names of tables (records: {Count})"
+    )]
     public static partial void DefinitionsSkipped(this ILogger logger, long count, string topic, int limit);
 
     [LoggerMessage(9725, LogLevel.Warning, "The table at {Location} forgets {Count} deleted keys early: {Reason}")]

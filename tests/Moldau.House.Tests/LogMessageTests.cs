@@ -27,6 +27,16 @@ public sealed partial class LogMessageTests
         Assert.True(problems.Length == 0, string.Join(Environment.NewLine, problems));
     }
 
+    // A template has no singular, and would say "1 records".
+    [Fact]
+    public void A_count_of_records_follows_its_noun() =>
+        Assert.Empty(
+            from file in Repository.SourceFiles("src")
+            from Match message in Message().Matches(Repository.Read(file))
+            where CountBeforeRecords().IsMatch(message.Groups["arguments"].Value)
+            select $"{file}: {message.Groups["name"].Value}"
+        );
+
     // A message that is renumbered, or becomes routine, would silently stop reaching the doctor.
     [Fact]
     public void Failures_that_a_node_reports_are_warnings_or_errors_of_its_log()
@@ -46,6 +56,9 @@ public sealed partial class LogMessageTests
         Assert.NotEmpty(reported);
         Assert.Empty(reported.Except(warnings));
     }
+
+    [GeneratedRegex(@"\{(Count|Times|Records\w*)\} (\w+ )?records")]
+    private static partial Regex CountBeforeRecords();
 
     [GeneratedRegex(@"LogLevel\.(Warning|Error)")]
     private static partial Regex Warning();

@@ -110,7 +110,7 @@ public sealed class LedgerTests
             Assert.Contains("no room for the name 'u'", refusal.Message);
             var log = new LogLines();
             await TableLedger.ReadAsync(scene.Kafka.Client, log, default);
-            Assert.Contains(log.Lines, static line => line.StartsWith("1 records of _moldau_tables are skipped", StringComparison.Ordinal));
+            Assert.Contains(log.Lines, static line => line.StartsWith("Records of _moldau_tables are skipped", StringComparison.Ordinal));
         });
 
     // Leaves a table whose owner may not read, an ignored record that names another owner, and no proof.

@@ -5,7 +5,7 @@ namespace Moldau.Broker;
 /// <summary>Defines the log messages about the coordinators of groups and transactions.</summary>
 internal static partial class CoordinatorLogMessages
 {
-    [LoggerMessage(60, LogLevel.Debug, "Coordinator of {Partition}: loaded {Records} records")]
+    [LoggerMessage(60, LogLevel.Debug, "Coordinator of {Partition}: loaded (records: {Records})")]
     public static partial void CoordinatorLoaded(this ILogger logger, string partition, int records);
 
     [LoggerMessage(61, LogLevel.Debug, "Coordinator of {Partition}: unloading")]
@@ -28,7 +28,7 @@ internal static partial class CoordinatorLogMessages
     [LoggerMessage(
         64,
         LogLevel.Warning,
-        "Coordinator of {Partition}: skipped {Records} records of unknown types, which a later release has written. Upgrade this node"
+        "Coordinator of {Partition}: skipped records of unknown types, which a later release has written (records: {Records}). Upgrade this node"
     )]
     public static partial void UnknownCoordinatorRecords(this ILogger logger, string partition, int records);
 

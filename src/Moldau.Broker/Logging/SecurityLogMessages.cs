@@ -67,6 +67,6 @@ internal static partial class SecurityLogMessages
     )]
     public static partial void AuditTopicFailed(this ILogger logger, string topic, string reason);
 
-    [LoggerMessage(232, LogLevel.Warning, "{Count} records of the audit log were not written before the node stopped")]
+    [LoggerMessage(232, LogLevel.Warning, "The audit log was not written completely before the node stopped (lost records: {Count})")]
     public static partial void AuditIncomplete(this ILogger logger, int count);
 }

@@ -39,7 +39,7 @@ internal static partial class ShareGroupLogMessages
     [LoggerMessage(
         3005,
         LogLevel.Warning,
-        "Share group {GroupId} keeps {Records} records of {Partition} until it can write them to its dead letter topic, and stalls "
+        "Share group {GroupId} keeps records of {Partition} (records: {Records}) until it can write them to its dead letter topic, and stalls "
             + "meanwhile: {Reason} ({Times} times since the last warning)"
     )]
     public static partial void DeadLettersWaiting(

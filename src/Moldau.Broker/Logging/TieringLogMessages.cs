@@ -58,7 +58,7 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         4553,
         LogLevel.Error,
-        "Offset {Offset} of __remote_log_metadata-{Partition} is skipped: {Detail} ({Times} records since the last message). Only brokers may "
+        "Offset {Offset} of __remote_log_metadata-{Partition} is skipped: {Detail} (records since the last message: {Times}). Only brokers may "
             + "write to this topic"
     )]
     public static partial void RemoteMetadataRecordUnreadable(this ILogger logger, int partition, long offset, string detail, int times);

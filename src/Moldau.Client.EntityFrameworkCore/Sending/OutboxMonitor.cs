@@ -93,9 +93,9 @@ internal sealed class OutboxMonitor : IHealthCheck, IDisposable
         if (status.StopReason is not null)
             yield return $"the relay has stopped: {status.StopReason}";
         if (status.Parked > 0)
-            yield return $"{status.Parked} records are parked, and {status.HeldBack} wait behind them: see OutboxAdmin.ListParkedAsync";
+            yield return $"records are parked (parked: {status.Parked}, waiting behind them: {status.HeldBack}): see OutboxAdmin.ListParkedAsync";
         if (status.BacklogAge > parts.Options.WarnAfter)
-            yield return $"{status.Backlog} records wait, the oldest for {(long)status.BacklogAge.TotalSeconds} s";
+            yield return $"records wait, the oldest for {(long)status.BacklogAge.TotalSeconds} s (records: {status.Backlog})";
         foreach ((string work, Exception failure) in Failures.Where(static each => each.Value is not RelayStoppedException))
             yield return $"{work} has failed: {failure.Message}";
     }

@@ -66,7 +66,7 @@ internal static class ProduceChecks
         if (count <= 0)
             return ProduceFailure.Invalid($"invalid record count {count}");
         if (header.LastOffsetDelta != count - 1)
-            return ProduceFailure.Invalid($"the last offset delta is {header.LastOffsetDelta}, but there are {count} records");
+            return ProduceFailure.Invalid($"the last offset delta is {header.LastOffsetDelta}, but the number of records is {count}");
         if (origin != AppendOrigin.Client)
             return null;
         if (header.IsControl)

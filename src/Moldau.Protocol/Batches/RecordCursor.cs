@@ -62,7 +62,7 @@ internal struct RecordCursor
         if (read == count)
         {
             if (position != body.Length)
-                throw Corrupt($"{body.Length - position} bytes follow the {count} records of the batch");
+                throw Corrupt($"{body.Length - position} bytes follow the last record of the batch (records: {count})");
             return false;
         }
 

@@ -46,7 +46,7 @@ internal struct RecordTally
         }
 
         if (position != records.Length)
-            return ProduceFailure.Invalid($"{records.Length - position} bytes follow the {count} records", framing);
+            return ProduceFailure.Invalid($"{records.Length - position} bytes follow the last record (records: {count})", framing);
         if (tally.errors is not null)
             return tally.Failure();
         return wrongDelta < 0

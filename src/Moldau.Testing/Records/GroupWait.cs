@@ -177,7 +177,7 @@ internal sealed class GroupWait(
         if (await GroupLag.OfAsync(client, described, next, timeout, poll) is not { } lag)
             return NoPartitions;
         if (lag > 0)
-            return $"still has {lag} records to commit";
+            return $"still has {lag} record{(lag == 1 ? "" : "s")} to commit";
         foreach ((TopicPartition partition, long offset) in next)
         {
             if (await TopicReader.HidesRecordsAsync(client, partition, offset, timeout, poll))

@@ -61,7 +61,7 @@ public sealed class RetryOwnerTests : IDisposable
                 await WorkAsync(workers, "orders", "billing", static worker => worker.RetryTopic("retries", Later));
                 Assert.Empty(handled);
                 Assert.Single(log.Lines, static line =>
-                    line.StartsWith("Up to 2 failed records", StringComparison.Ordinal)
+                    line.Contains("(at most 2) wait in", StringComparison.Ordinal)
                     && line.EndsWith("FormerRetryTopic(\"later\")", StringComparison.Ordinal)
                 );
                 await WorkAsync(workers, "orders", "billing", static worker =>

@@ -104,7 +104,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         [
             .. from each in watched
             where each.Positions.Any(one => !one.IsCommitted && one.Offset > partitions[one.Partition].Start)
-            select $"{each.Id} ({LagText.Of(WatchedPosition.Sum(each.Positions))} records)",
+            let lag = LagText.Of(WatchedPosition.Sum(each.Positions))
+            select $"{each.Id} ({lag} {(lag == "1" ? "record" : "records")})",
         ];
         if (unknown.Length > 0)
             probe.Skip(
