@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
-using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Cleaning;
 using Moldau.Storage.Directories;
@@ -23,9 +22,7 @@ public sealed class LogStore
     private static readonly ILogListener NoListener = new SilentListener();
 
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> logs = new();
-    private readonly ConcurrentDictionary<TopicPartition, LogMove> moves = new();
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> preferred = new();
-    private readonly ConcurrentDictionary<TopicPartition, LogDirectory> interrupted = new();
     private readonly ConcurrentDictionary<TopicPartition, bool> offline = new();
     private readonly ConcurrentQueue<DamagedFile> unreported = new();
     private ILogListener listener = NoListener;
@@ -48,6 +45,8 @@ public sealed class LogStore
         retrying.ReclaimSpace = ReclaimSpace;
         LogCleaner = new LogCleaner(this);
         Scrubber = new Scrubber(this);
+        Moves = new DirectoryMoves(this);
+        Runs = new NodeRuns(this);
         Vanished = new VanishedLogs(this);
         ForgottenProducers = new Producers.ForgottenProducers(scheduler.Time);
         NewProducers = new Producers.NewProducers(options.Memory.State.Producers, scheduler.Time);
@@ -67,45 +66,16 @@ public sealed class LogStore
     /// </summary>
     public IEnumerable<PartitionLog> Logs => LogsWhere(static _ => true);
 
-    /// <summary>Gets whether the broker registers as one that has lost nothing, and why.</summary>
-    public ClaimVerdict Claim => RegistrationClaim.Decide(LastRunFacts with { Sign = FirstLoss?.Sign ?? LossSign.None });
+    /// <summary>Gets the moves of logs between the directories.</summary>
+    public DirectoryMoves Moves { get; }
 
-    /// <summary>Gets the broker epoch of the last run; -1 if records that it has acknowledged may be missing.</summary>
-    public long PreviousBrokerEpoch =>
-        Claim.Basis == ClaimBasis.None ? -1 : Math.Max(LastRegistration?.BrokerEpoch ?? -1, CleanBrokerEpoch);
-
-    /// <summary>
-    /// Gets the incarnation ids of runs that may have registered after <see cref="PreviousBrokerEpoch"/>, and have lost nothing either.
-    /// </summary>
-    public IReadOnlyList<Uuid> UnansweredRuns =>
-        LastRegistration is { } last && CleanBrokerEpoch < 0 && (last.Runs.Count > 1 || last.BrokerEpoch < 0) ? last.Runs : [];
-
-    /// <summary>Gets the last registration if everything that was acknowledged since is there; otherwise null.</summary>
-    internal BrokerEpochFile? LastRegistration => Claim.Basis == ClaimBasis.RecordedRun ? LastRun.Newest(this) : null;
-
-    /// <summary>Gets or sets the facts about the last run. Set when all logs are open.</summary>
-    internal RegistrationFacts LastRunFacts { get; set; }
+    /// <summary>Gets what the directories record about the runs of the node.</summary>
+    public NodeRuns Runs { get; }
 
     /// <summary>Gets checks of files that others keep in the directories. The scrubber runs each once in a pass, on a thread that may block.</summary>
     public ConcurrentQueue<Action> FileChecks { get; } = new();
 
-    /// <summary>Gets a sign that acknowledged records may be missing, and the log or directory that shows it; null if there is none.</summary>
-    public (LossSign Sign, string Subject)? FirstLoss =>
-        directories.SelectMany(static each => each.Runs.Signs).ToArray() is [var first, ..] ? (first.Key, first.Value) : null;
-
     internal long NowMs => Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
-    /// <summary>Gets the broker epoch of the last run; -1 unless all directories were closed cleanly.</summary>
-    internal long CleanBrokerEpoch =>
-        Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.Findings.CleanBrokerEpoch);
-
-    /// <summary>
-    /// Gets whether no tail is in doubt: the last run has registered and stopped cleanly, and its recovery points have shown no loss.
-    /// </summary>
-    public bool WasClosedComplete =>
-        CleanBrokerEpoch >= 0
-        && FirstLoss is null
-        && Logs.All(static log => log.Directory.Findings.HadRecoveryPoints || log.Partition == WellKnown.ClusterMetadata);
 
     /// <summary>Gets or sets the listener for appends, flushes and failures. Set it before logs are used.</summary>
     public ILogListener Listener
@@ -185,9 +155,6 @@ public sealed class LogStore
 
     /// <summary>Gets the partitions whose logs this node leaves as they are.</summary>
     public IEnumerable<TopicPartition> UntouchedPartitions => Untouched.Keys;
-
-    /// <summary>Gets the incomplete copies of interrupted moves whose logs were not found, until they are settled.</summary>
-    internal List<FoundLog> AbandonedCopies { get; } = [];
 
     internal Producers.NewProducers NewProducers { get; }
 
@@ -275,48 +242,6 @@ public sealed class LogStore
             .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
             .ThenBy(static log => log.Partition.Partition);
 
-    /// <summary>Returns the move of a log to another directory, or null.</summary>
-    public LogMove? FindMove(TopicPartition partition) => moves.GetValueOrDefault(partition);
-
-    /// <summary>Gets the logs that are being moved, ordered by topic and partition.</summary>
-    public IEnumerable<LogMove> Moves =>
-        moves
-            .Values.OrderBy(static move => move.Log.Partition.Topic, StringComparer.Ordinal)
-            .ThenBy(static move => move.Log.Partition.Partition);
-
-    /// <summary>Returns whether a log can be moved: the folder name of the copy is longer than that of the log.</summary>
-    public static bool CanMove(TopicPartition partition) => FolderNames.Future(partition, UInt128.Zero) is not null;
-
-    /// <summary>
-    /// Starts to move a log. An earlier move of the log is cancelled. The caller runs the steps of the move, which has ended already if the
-    /// log is in the directory. Blocking.
-    /// </summary>
-    public LogMove BeginMove(PartitionLog log, LogDirectory target)
-    {
-        FindMove(log.Partition)?.Cancel();
-        var move = new LogMove(this, log, target, Path.Join(target.Path, FolderNames.Future(log.Partition, Unique())));
-        if (move.Outcome == MoveOutcome.Copied)
-            Invariant.That(moves.TryAdd(log.Partition, move));
-        return move;
-    }
-
-    /// <summary>
-    /// Decides on the incomplete copies of interrupted moves whose logs were not found. One in the directory that the metadata has for its
-    /// partition becomes the log, as in Kafka, for <see cref="OpenUntouched"/>; the others are renamed to <c>-stray</c>. Blocking.
-    /// Called by one thread.
-    /// </summary>
-    public void SettleAbandonedCopies(Func<TopicPartition, Uuid?> assignedDirectory)
-    {
-        var resolution = new InterruptedMoves(this);
-        foreach (FoundLog copy in AbandonedCopies)
-            resolution.Settle(copy, assignedDirectory(copy.Partition));
-        AbandonedCopies.Clear();
-    }
-
-    /// <summary>Returns the directory that a log was being moved to when the node ended, or null. Later calls return null.</summary>
-    public LogDirectory? TakeInterruptedMove(TopicPartition partition) =>
-        interrupted.TryRemove(partition, out LogDirectory? target) ? target : null;
-
     /// <summary>
     /// Sets the directory for the log of a partition that does not exist yet. It is remembered until the log is created or the node ends.
     /// </summary>
@@ -391,8 +316,7 @@ public sealed class LogStore
     /// </summary>
     public void LeaveUntouched(TopicPartition partition)
     {
-        FindMove(partition)?.Cancel();
-        interrupted.TryRemove(partition, out _);
+        Moves.Forget(partition);
         if (Find(partition) is not { } log)
             return;
         lock (log.Directory.CheckpointGate)
@@ -441,9 +365,7 @@ public sealed class LogStore
 
     private bool Remove(TopicPartition partition, string name, bool isStray)
     {
-        FindMove(partition)?.Cancel();
-        // The next log of this name may belong to another topic.
-        interrupted.TryRemove(partition, out _);
+        Moves.Forget(partition);
         if (Untouched.TryRemove(partition, out FoundLog untouched))
         {
             LogRemoval.Run(this, untouched, name, isStray);
@@ -463,12 +385,6 @@ public sealed class LogStore
         return true;
     }
 
-    /// <summary>
-    /// Stores the incarnation id of the broker before it registers, if every append is flushed: the next run then knows
-    /// <see cref="PreviousBrokerEpoch"/> after a crash too.
-    /// </summary>
-    public Task BeginRunAsync(Uuid incarnation) => LastRun.BeginAsync(this, incarnation);
-
     /// <summary>Checkpoints the high watermarks now, if every append is flushed. Returns false if an online directory hangs or is full.</summary>
     public async Task<bool> TrySaveHighWatermarksAsync()
     {
@@ -483,34 +399,6 @@ public sealed class LogStore
                 areSaved = false;
         }
     }
-
-    /// <summary>Records that acknowledged records may be missing. Called before <see cref="BeginRunAsync"/>, which makes that durable.</summary>
-    public void AdmitLoss(LossSign sign, TopicPartition partition) =>
-        directories.ForEach(each => each.Runs.Add(sign, partition.ToString()));
-
-    /// <summary>Returns the directories that lack a run which the metadata has registered with them, and admits their loss.</summary>
-    public IReadOnlyList<LogDirectory> FindOutdated(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered)
-    {
-        LogDirectory[] outdated = [.. Directories.Where(each => registered.Contains(each.Id) && each.Runs.Lacks(brokerEpoch, incarnation))];
-        Array.ForEach(outdated, static directory => directory.Runs.Add(LossSign.OlderCopy, directory.Path));
-        return outdated;
-    }
-
-    /// <summary>Returns whether a directory lacks a registration that another directory has recorded together with it.</summary>
-    public bool IsOlderThanOthers(string path) =>
-        Directories.FirstOrDefault(each => each.Path == path) is { } directory
-        && Directories.Any(other =>
-            other.Findings.RecordedRuns is { Runs: [var run, ..] } last
-            && last.Directories.Contains(directory.Id)
-            && directory.Runs.Lacks(last.BrokerEpoch, run)
-        );
-
-    /// <summary>Returns the directories that the broker has used, and has since registered without.</summary>
-    public IEnumerable<LogDirectory> FindReturned(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered) =>
-        Directories.Where(each => !registered.Contains(each.Id) && each.Runs.Lacks(brokerEpoch, incarnation));
-
-    /// <summary>Stores the epoch of the broker when its registration was accepted.</summary>
-    public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => LastRun.SaveAsync(this, brokerEpoch, [incarnation]);
 
     /// <summary>
     /// Stops the background work, and flushes and closes all logs. With <paramref name="clean"/> the directories are marked as cleanly
@@ -543,8 +431,6 @@ public sealed class LogStore
             listener.Damaged(log);
     }
 
-    internal void MoveEnded(LogMove move) => moves.TryRemove(KeyValuePair.Create(move.Log.Partition, move));
-
     /// <summary>
     /// Returns whether this run has seen that a log exists and is in a directory that is offline: its folder was found before the directory
     /// failed, or an incomplete copy of it elsewhere.
@@ -553,14 +439,12 @@ public sealed class LogStore
 
     /// <summary>Returns whether the start has found a log of a partition, or a copy of it, and has not opened it.</summary>
     public bool HasClosedLog(TopicPartition partition) =>
-        IsOffline(partition) || Untouched.ContainsKey(partition) || AbandonedCopies.Exists(copy => copy.Partition == partition);
+        IsOffline(partition) || Untouched.ContainsKey(partition) || Moves.AbandonedCopies.Exists(copy => copy.Partition == partition);
 
     /// <summary>Returns whether a partition without an open log may have one: it is left untouched, or a directory is offline.</summary>
     public bool MayHaveClosedLog(TopicPartition partition) => Untouched.ContainsKey(partition) || OnlineDirectories < Directories.Count;
 
     internal void LogOffline(TopicPartition partition) => offline[partition] = true;
-
-    internal void MoveInterrupted(TopicPartition partition, LogDirectory target) => interrupted[partition] = target;
 
     /// <summary>
     /// Returns whether a condition holds for any log. It is called repeatedly while the node is idle, so it takes no lock and copies

@@ -23,7 +23,7 @@ public sealed record LogStoreOptions
 
     /// <summary>
     /// Gets whether logs that the disk alone leaves in doubt stay closed, since the owner of the store decides on them when it has the
-    /// metadata of the cluster (<see cref="LogStore.OpenUntouched"/>, <see cref="LogStore.SettleAbandonedCopies"/>).
+    /// metadata of the cluster (<see cref="LogStore.OpenUntouched"/>, <see cref="DirectoryMoves.SettleAbandonedCopies"/>).
     /// </summary>
     public bool WaitsForMetadata { get; init; }
 

@@ -13,7 +13,7 @@ internal sealed class DirectoryPlacement(LogStore store, PartitionFinder finder,
     /// <summary>Begins to move a replica to a directory, or remembers the directory if this node has no such replica yet.</summary>
     public async Task<ErrorCode> PlaceAsync(TopicPartition name, string fullPath)
     {
-        if (!LogStore.CanMove(name))
+        if (!DirectoryMoves.CanMove(name))
             return ErrorCode.InvalidTopicException;
         ErrorCode error = ErrorCode.LogDirNotFound;
         if (store.Directories.FirstOrDefault(each => Path.GetFullPath(each.Path) == fullPath) is { } directory)
@@ -37,7 +37,7 @@ internal sealed class DirectoryPlacement(LogStore store, PartitionFinder finder,
 
         if (error != ErrorCode.None)
             return error;
-        LogMove? current = store.FindMove(name);
+        LogMove? current = store.Moves.Find(name);
         if (current?.Target == directory)
             return ErrorCode.None;
         current?.Cancel();

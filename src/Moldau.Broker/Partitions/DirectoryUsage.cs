@@ -87,7 +87,7 @@ internal sealed class DirectoryUsage(LogStore store, PartitionTable partitions, 
         );
 
     private IEnumerable<DescribedLog> MovesTo(LogDirectory directory, HashSet<TopicPartition>? asked) =>
-        from move in store.Moves
+        from move in store.Moves.Running
         where move.Target == directory && asked?.Contains(move.Log.Partition) != false
         select new DescribedLog(move.Log.Partition, move.SizeInBytes, move.OffsetLag, IsFuture: true);
 }

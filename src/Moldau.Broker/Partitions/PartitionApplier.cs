@@ -246,7 +246,7 @@ internal sealed class PartitionApplier(
         if (isNew)
         {
             partitions.Add(hosted);
-            if (store.TakeInterruptedMove(hosted.Name) is { } target)
+            if (store.Moves.TakeInterrupted(hosted.Name) is { } target)
                 mover.Begin(hosted, target);
         }
 
@@ -258,7 +258,7 @@ internal sealed class PartitionApplier(
     private void ReportDirectory(PartitionChange change, HostedPartition hosted)
     {
         // The controller was asked for the directory to which the log is being moved. Another assignment would replace that request.
-        if (store.FindMove(hosted.Log.Partition) is { IsAnnounced: true })
+        if (store.Moves.Find(hosted.Log.Partition) is { IsAnnounced: true })
             return;
         Uuid directory = hosted.Log.Directory.Id;
         PartitionRegistration known = change.After!;

@@ -49,7 +49,7 @@ internal sealed class ReplicaMover(
         {
             if (isStopped)
                 return;
-            waiting.Enqueue((store.BeginMove(partition.Log, target), partition.TopicId));
+            waiting.Enqueue((store.Moves.Begin(partition.Log, target), partition.TopicId));
             if (loops.Count < loopsMax)
                 loops.Add(BackgroundLoop.Run(scheduler, "replica-mover", MoveWaitingAsync));
             loops.ForEach(static loop => loop.Wake());
@@ -79,7 +79,7 @@ internal sealed class ReplicaMover(
     // one that was replaced by another.
     private void CorrectDirectory(LogMove move, (Uuid TopicId, int Partition) partition)
     {
-        if (store.FindMove(move.Log.Partition) is not null || store.Find(move.Log.Partition) != move.Log)
+        if (store.Moves.Find(move.Log.Partition) is not null || store.Find(move.Log.Partition) != move.Log)
             return;
         bool isKnown = announced.TryRemove(partition, out Uuid directory)
             ? directory == move.Log.Directory.Id

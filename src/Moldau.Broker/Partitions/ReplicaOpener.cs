@@ -34,7 +34,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         bool IsAssigned(TopicPartition name) => topics.Find(name.Topic)?.Partition(name.Partition)?.Replicas.Contains(nodeId) == true;
         bool HasReplica(Uuid topicId, int partition) => topics.Partition(topicId, partition)?.Replicas.Contains(nodeId) == true;
 
-        store.SettleAbandonedCopies(name => topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(nodeId));
+        store.Moves.SettleAbandonedCopies(name => topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(nodeId));
         foreach (PartitionLog log in store.LogsWhere(static log => log.Partition.Topic != TopicNames.ClusterMetadata))
         {
             TopicImage? topic = topics.Find(log.Partition.Topic);

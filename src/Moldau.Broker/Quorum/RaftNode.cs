@@ -146,7 +146,7 @@ public sealed class RaftNode
         await AskFirstQuestionsAsync();
         cancellation.ThrowIfCancellationRequested();
         core.Start(NowMs);
-        if (store.IsOlderThanOthers(options.MetadataDirectory))
+        if (store.Runs.IsOlderThanOthers(options.MetadataDirectory))
             core.RolledBack(NowMs);
         await effects.RunAsync();
         await CompleteStepAsync();

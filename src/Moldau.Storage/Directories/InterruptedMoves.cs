@@ -82,7 +82,7 @@ internal sealed class InterruptedMoves(LogStore store)
         {
             // What the other folder has is not known if its directory has failed just now.
             if (!logs[0].Directory.IsOffline && TryDiscard(copy) && logs[0].Directory != copy.Directory)
-                store.MoveInterrupted(copy.Partition, copy.Directory);
+                store.Moves.Interrupted(copy.Partition, copy.Directory);
         }
         // With a directory offline the log may be there. Otherwise its directory was lost or is no longer configured, and nothing else has
         // the records.
@@ -91,7 +91,7 @@ internal sealed class InterruptedMoves(LogStore store)
             // Records may be missing although the stop was clean: the broker must not register as one that has lost nothing.
             copy.Directory.Runs.Add(LossSign.MoveAbandoned, copy.Folder);
             if (store.Options.WaitsForMetadata)
-                store.AbandonedCopies.Add(copy);
+                store.Moves.AbandonedCopies.Add(copy);
             else
                 TrySetAside(copy);
         }

@@ -4,9 +4,7 @@ using Moldau.Storage.Checkpoints;
 
 namespace Moldau.Storage.Directories;
 
-/// <summary>
-/// Gathers the facts about the last run of the node for <see cref="RegistrationClaim"/>, and records this run in all directories.
-/// </summary>
+/// <summary>Gathers the facts about the last run of the node for <see cref="RegistrationClaim"/>, while the logs are opened.</summary>
 /// <remarks>
 /// What was acknowledged is durable if the run counted only what it had flushed, which a <see cref="BrokerEpochFile"/> tells
 /// unless it is void. Records can still be missing because a directory has failed, was replaced or removed, or because somebody has
@@ -35,22 +33,15 @@ internal sealed class LastRun
     /// <summary>Called with a log that was not closed cleanly and may be served later, but stays closed: its end is not known.</summary>
     public void AddUnread(TopicPartition partition) => unread.Add(partition);
 
-    /// <summary>Returns the latest registration in any directory; null if there is none.</summary>
-    public static BrokerEpochFile? Newest(LogStore store) =>
-        store
-            .Directories.Select(static directory => directory.Runs.Registration)
-            .Where(static registration => registration is { Runs.Count: > 0 })
-            .MaxBy(static registration => (registration!.BrokerEpoch, registration.Runs.Count));
-
     /// <summary>Returns the facts, apart from the signs of a loss. Called when all logs are open.</summary>
     public RegistrationFacts FactsOf(LogStore store)
     {
         IReadOnlyList<LogDirectory> all = store.Directories;
-        BrokerEpochFile? last = Newest(store);
+        BrokerEpochFile? last = store.Runs.Newest;
         IEnumerable<Uuid> present = from each in all where each is { IsOffline: false, Runs.Registration: not null } select each.Id;
         return new RegistrationFacts
         {
-            IsCleanStop = store.CleanBrokerEpoch >= 0,
+            IsCleanStop = store.Runs.CleanBrokerEpoch >= 0,
             Run =
                 last is null ? RecordedRun.None
                 : last.BrokerEpoch < 0 ? RecordedRun.Unanswered
@@ -67,22 +58,6 @@ internal sealed class LastRun
     /// <summary>Returns a partition whose log is missing, or ends below its high watermark; null if there is none.</summary>
     public TopicPartition? FindIncomplete(LogStore store) =>
         committed.FindIndex(each => !IsThere(store, each.Partition, each.Offset)) is >= 0 and var index ? committed[index].Partition : null;
-
-    /// <summary>Adds a run to the last registration, before the run registers.</summary>
-    public static Task BeginAsync(LogStore store, Uuid run) =>
-        store.LastRegistration is not { } last ? SaveAsync(store, -1, [run])
-        : last.Runs.Count < RunRecord.RunsMax ? SaveAsync(store, last.BrokerEpoch, [.. last.Runs, run])
-        : SaveAsync(store, last.BrokerEpoch, [last.Runs[0], .. last.Runs.Skip(2), run]);
-
-    /// <summary>Stores a registration in all online directories, or removes the last one if not every append is flushed.</summary>
-    public static Task SaveAsync(LogStore store, long brokerEpoch, Uuid[] runs)
-    {
-        List<LogDirectory> online = [.. store.Directories.Where(static directory => !directory.IsOffline)];
-        Uuid[] ids = [.. online.Select(static directory => directory.Id)];
-        BrokerEpochFile? registration = store.Options.FlushPolicy == FlushPolicy.Fsync ? new(brokerEpoch, runs, ids) : null;
-        List<LogDirectory> changed = online.FindAll(directory => (registration ?? directory.Findings.RecordedRuns) is not null);
-        return Task.WhenAll(changed.Select(directory => directory.RunBlocking(() => directory.Runs.Save(registration))));
-    }
 
     private bool IsThere(LogStore store, TopicPartition partition, long highWatermark) =>
         store.Find(partition) is { } log

@@ -444,7 +444,7 @@ public sealed class LogDirectory
     internal void ResetBytesSinceCheckpoint() => Interlocked.Exchange(ref bytesSinceCheckpoint, 0);
 
     /// <summary>Returns whether a log is being moved to another directory.</summary>
-    internal bool IsMoving(TopicPartition partition) => store.FindMove(partition) is not null;
+    internal bool IsMoving(TopicPartition partition) => store.Moves.Find(partition) is not null;
 
     /// <summary>Deletes a file or folder after a delay.</summary>
     internal void DeleteLater(string path, long delayMs, bool isFolder = false)

@@ -25,7 +25,7 @@ internal static class StoreClosing
             directory.Io.Backlog.SetStuck(true);
         }
 
-        foreach (LogMove move in store.Moves)
+        foreach (LogMove move in store.Moves.Running)
             move.Abandon();
         PartitionLog[] logs = [.. store.Logs];
         await Task.WhenAll(store.AllDirectories.Select(directory => CloseAllAsync(directory, logs, clean, store.ThreadsPerDirectory)));

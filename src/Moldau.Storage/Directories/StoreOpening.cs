@@ -52,9 +52,9 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
         DoubtCleanStop();
-        store.LastRunFacts = lastRun.FactsOf(store);
+        store.Runs.Facts = lastRun.FactsOf(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
-        foreach (LogDirectory directory in Directories.Where(_ => store.LastRegistration is null))
+        foreach (LogDirectory directory in Directories.Where(_ => store.Runs.LastRegistration is null))
             directory.RunOrFail(directory.Runs.Void);
         foreach (LogDirectory directory in Directories.Where(static each => each.Findings.HasFailedBefore))
             directory.RunOrFail(() => MarkerFile.FailedFlush.Remove(store.Files, directory.Path));
@@ -127,7 +127,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         )
             return;
         LogMessages.LogVanished(store.Logger, partition);
-        store.AdmitLoss(LossSign.LogVanished, partition);
+        store.Runs.AdmitLoss(LossSign.LogVanished, partition);
     }
 
     private async Task<JournalReplay[]> ReplayJournalsAsync()

@@ -161,7 +161,7 @@ public sealed class LogMove
     private int End(MoveOutcome outcome)
     {
         Outcome = outcome;
-        store.MoveEnded(this);
+        store.Moves.Ended(this);
         if (outcome == MoveOutcome.Moved)
             return 0;
         // If its directory failed during the swap, the log may have lost its name. Then the next start uses the complete copy.

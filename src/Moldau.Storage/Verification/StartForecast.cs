@@ -158,7 +158,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
 
     private Response? RespondToCopy(string folder)
     {
-        if (store?.AbandonedCopies.Exists(copy => copy.Folder == folder) == true)
+        if (store?.Moves.AbandonedCopies.Exists(copy => copy.Folder == folder) == true)
             return new Response(StartOutcome.Renamed, AbandonedCopy);
         if (files.NewPathOf(folder) is not { } renamed)
             return null;

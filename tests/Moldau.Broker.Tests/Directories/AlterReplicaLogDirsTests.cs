@@ -85,9 +85,9 @@ public sealed class AlterReplicaLogDirsTests
             );
             await play.World.StopNodeAsync();
             await play.RestartAsync();
-            Assert.NotNull(play.World.Node.Services.Store.FindMove(new TopicPartition("t", partition)));
+            Assert.NotNull(play.World.Node.Services.Store.Moves.Find(new TopicPartition("t", partition)));
             Assert.Equal(ErrorCode.None, await AlterAsync(play, First, "t", partition));
-            Assert.Null(play.World.Node.Services.Store.FindMove(new TopicPartition("t", partition)));
+            Assert.Null(play.World.Node.Services.Store.Moves.Find(new TopicPartition("t", partition)));
             Assert.Equal(First, play.DirectoryOf(partition));
             Assert.Equal(21, (await play.FetchAsync(partition)).Values.Count);
         });
@@ -124,7 +124,7 @@ public sealed class AlterReplicaLogDirsTests
                 Assert.Equal(ErrorCode.None, await AlterAsync(play, First, "t", first));
                 Assert.Equal(ErrorCode.None, await AlterAsync(play, First, "t", second));
                 await play.World.Scheduler.Delay(TimeSpan.FromSeconds(3));
-                Assert.True(play.World.Node.Services.Store.FindMove(new TopicPartition("t", second))!.SizeInBytes > 0);
+                Assert.True(play.World.Node.Services.Store.Moves.Find(new TopicPartition("t", second))!.SizeInBytes > 0);
             },
             ("num.replica.alter.log.dirs.threads", "1")
         );

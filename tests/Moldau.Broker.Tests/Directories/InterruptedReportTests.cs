@@ -85,7 +85,7 @@ public sealed class InterruptedReportTests
             await play.World.StopNodeAsync();
             play.World.Machine.Disk.Rename($"{First}/t-{partition}", CopyOf(partition));
             await AssertKeptAsync(play, partition, First);
-            Assert.Equal(-1, play.World.Node.Services.Store.PreviousBrokerEpoch);
+            Assert.Equal(-1, play.World.Node.Services.Store.Runs.PreviousBrokerEpoch);
         });
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class InterruptedReportTests
             disk.CreateDirectory(CopyOf(partition));
             await play.RestartAsync();
             Assert.Single(disk.ListDirectories(First), static name => name.EndsWith("-stray", StringComparison.Ordinal));
-            Assert.Equal(-1, play.World.Node.Services.Store.PreviousBrokerEpoch);
+            Assert.Equal(-1, play.World.Node.Services.Store.Runs.PreviousBrokerEpoch);
         });
 
     [Fact]

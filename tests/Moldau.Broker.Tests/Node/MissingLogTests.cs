@@ -126,7 +126,7 @@ public sealed class MissingLogTests : TailScenario
             await (leaderRuns ? Cluster.StartAsync(1) : RestartAsync(othersAfter: TimeSpan.FromSeconds(2)));
 
             Assert.Empty(Lines.Of(Incomplete));
-            Assert.NotEqual(-1, Cluster.Node(1).Services.Store.PreviousBrokerEpoch);
+            Assert.NotEqual(-1, Cluster.Node(1).Services.Store.Runs.PreviousBrokerEpoch);
         });
 
     [Theory]

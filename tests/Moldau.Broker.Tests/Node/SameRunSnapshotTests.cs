@@ -25,7 +25,7 @@ public sealed class SameRunSnapshotTests : TailScenario
 
                 await AssertNothingLostAsync(1, 2, 3);
                 Assert.Contains("t-0", Assert.Single(Lines.Of(Incomplete)), StringComparison.Ordinal);
-                Assert.Equal(-1, Cluster.Node(1).Services.Store.PreviousBrokerEpoch);
+                Assert.Equal(-1, Cluster.Node(1).Services.Store.Runs.PreviousBrokerEpoch);
             },
             ("moldau.journal.bytes", "0")
         );

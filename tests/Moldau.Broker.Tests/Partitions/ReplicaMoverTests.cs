@@ -44,7 +44,7 @@ public sealed class ReplicaMoverTests
 
                 await play.Client.AskAsync(alter, 2);
                 await play.World.Scheduler.Delay(TimeSpan.FromSeconds(5));
-                LogMove[] moves = [.. play.World.Node.Services.Store.Moves];
+                LogMove[] moves = [.. play.World.Node.Services.Store.Moves.Running];
                 Assert.Equal((4, threads), (moves.Length, moves.Count(static move => move.SizeInBytes > 0)));
             },
             ("num.replica.alter.log.dirs.threads", $"{threads}")
@@ -96,7 +96,7 @@ public sealed class ReplicaMoverTests
                     if (assigned.Count == 1)
                     {
                         mover.Begin(hosted, store.Directories[1]);
-                        store.FindMove(hosted.Name)!.Cancel();
+                        store.Moves.Find(hosted.Name)!.Cancel();
                     }
 
                     return Answer(assignment, ErrorCode.None);

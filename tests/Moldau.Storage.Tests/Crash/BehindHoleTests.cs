@@ -148,7 +148,7 @@ public sealed class BehindHoleTests
 
         await using TestStore store = await TestStore.Open(disk, "/data");
 
-        Assert.Equal((2, true), (store["t", 0].LogEndOffset.Value, store.Logs.FirstLoss.HasValue));
+        Assert.Equal((2, true), (store["t", 0].LogEndOffset.Value, store.Logs.Runs.FirstLoss.HasValue));
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal));
     }
 
@@ -169,7 +169,7 @@ public sealed class BehindHoleTests
 
     private static void Move(TestStore store)
     {
-        LogMove move = store.Logs.BeginMove(store["t", 0], store.Logs.Directories.Single(static each => each.Path == "/other"));
+        LogMove move = store.Logs.Moves.Begin(store["t", 0], store.Logs.Directories.Single(static each => each.Path == "/other"));
         for (int step = 0; move.Outcome == MoveOutcome.Copied && step < 100; step++)
             move.Step(1_000_000);
         Assert.Equal(MoveOutcome.Moved, move.Outcome);

@@ -120,7 +120,7 @@ public sealed class EarlyFlushTests
     private static async Task AssertKeepsAsync(SimulatedDisk image, long[] acknowledged, long firstOffset)
     {
         await using TestStore store = await TestStore.Open(image, "/data");
-        Assert.Equal((0, false, 0), (store.Failures.Count, store.Logs.FirstLoss.HasValue, store.Logs.Directories[0].DamagedFiles));
+        Assert.Equal((0, false, 0), (store.Failures.Count, store.Logs.Runs.FirstLoss.HasValue, store.Logs.Directories[0].DamagedFiles));
         for (int number = 0; number < Partitions; number++)
         {
             PartitionLog? log = store.Logs.Find(new TopicPartition("t", number));

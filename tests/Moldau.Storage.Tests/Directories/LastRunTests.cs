@@ -31,9 +31,9 @@ public sealed class LastRunTests
             log.SetHighWatermark(log.FlushedOffset);
         }
 
-        await store.Logs.BeginRunAsync(new Uuid(0x5555, epoch));
+        await store.Logs.Runs.BeginAsync(new Uuid(0x5555, epoch));
         if (isAnswered)
-            await store.Logs.EndRunAsync(epoch, new Uuid(0x5555, epoch));
+            await store.Logs.Runs.RegisteredAsync(epoch, new Uuid(0x5555, epoch));
         OffsetCheckpointsProbe.WriteAll(store);
         disk.PowerCut();
     }
@@ -41,13 +41,16 @@ public sealed class LastRunTests
     private async Task<long> RestartAsync(string directories = "/a,/b")
     {
         await using TestStore store = await TestStore.Open(disk, directories);
-        return store.Logs.PreviousBrokerEpoch;
+        return store.Logs.Runs.PreviousBrokerEpoch;
     }
 
     private async Task<string[]> OutdatedAsync(long epoch, long run)
     {
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
-        return [.. store.Logs.FindOutdated(epoch, new Uuid(0x5555, run), [IdOf(1), IdOf(2)]).Select(static directory => directory.Path)];
+        return
+        [
+            .. store.Logs.Runs.FindOutdated(epoch, new Uuid(0x5555, run), [IdOf(1), IdOf(2)]).Select(static directory => directory.Path),
+        ];
     }
 
     private async Task CrashAsync(params long[] epochs)
@@ -75,8 +78,8 @@ public sealed class LastRunTests
         await RunAsync(6, isAnswered: false);
         await RunAsync(7, isAnswered: false);
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
-        Assert.Equal(5, store.Logs.PreviousBrokerEpoch);
-        Assert.Equal([new Uuid(0x5555, 5), new Uuid(0x5555, 6), new Uuid(0x5555, 7)], store.Logs.UnansweredRuns);
+        Assert.Equal(5, store.Logs.Runs.PreviousBrokerEpoch);
+        Assert.Equal([new Uuid(0x5555, 5), new Uuid(0x5555, 6), new Uuid(0x5555, 7)], store.Logs.Runs.Unanswered);
     }
 
     [Fact]
@@ -106,7 +109,7 @@ public sealed class LastRunTests
             image.Kill();
             await using TestStore again = await TestStore.Open(image, "/a,/b");
             Assert.Empty(again["ta", 0].Damage);
-            Assert.Equal(7, again.Logs.PreviousBrokerEpoch);
+            Assert.Equal(7, again.Logs.Runs.PreviousBrokerEpoch);
         }
     }
 
@@ -142,7 +145,7 @@ public sealed class LastRunTests
             disk.Damage.Lose($"/b/{OffsetCheckpointFile.RecoveryPoint}");
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
-        Assert.Equal(!areLost, store.Logs.WasClosedComplete);
+        Assert.Equal(!areLost, store.Logs.Runs.WasClosedComplete);
     }
 
     [Fact]
@@ -222,7 +225,7 @@ public sealed class LastRunTests
         {
             await using TestStore store = await TestStore.Open(disk, "/a,/b");
             Assert.Equal((1, true), store.Logs.Vanished.Find(new("ta", 0), new Uuid(1, 1), LogConfig.Default, IdOf(1)));
-            Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+            Assert.Equal(-1, store.Logs.Runs.PreviousBrokerEpoch);
         }
     }
 
@@ -335,7 +338,7 @@ public sealed class LastRunTests
         Format("/a", 1);
         await using (TestStore store = await TestStore.Open(disk, "/a"))
         {
-            await store.Logs.EndRunAsync(5, new Uuid(1, 1));
+            await store.Logs.Runs.RegisteredAsync(5, new Uuid(1, 1));
             disk.Faults.FailFlush(pathContains: ".log");
             store.Create("t").AppendAsLeader(TestBatch.Of(5, "in the cache only"), Client);
         }
@@ -389,7 +392,7 @@ public sealed class LastRunTests
             await using TestStore store = await TestStore.Open(disk, "/a,/b");
             Assert.Equal(
                 (-1, 2),
-                (store.Logs.PreviousBrokerEpoch, store.Logs.FindOutdated(9, new Uuid(0x5555, 9), [IdOf(1), IdOf(2)]).Count)
+                (store.Logs.Runs.PreviousBrokerEpoch, store.Logs.Runs.FindOutdated(9, new Uuid(0x5555, 9), [IdOf(1), IdOf(2)]).Count)
             );
             disk.PowerCut();
         }
@@ -414,7 +417,7 @@ public sealed class LastRunTests
 
         Assert.Equal(["/b"], await OutdatedAsync(epoch: 9, run: 9));
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
-        Assert.Equal((-1, 9), (store.Logs.PreviousBrokerEpoch, store.Logs.Directories[0].RecordedBrokerEpoch));
+        Assert.Equal((-1, 9), (store.Logs.Runs.PreviousBrokerEpoch, store.Logs.Directories[0].RecordedBrokerEpoch));
     }
 
     [Fact]
@@ -465,7 +468,7 @@ public sealed class LastRunTests
         disk.CreateDirectory($"/b/ta-0.{new string('6', 32)}-delete");
         disk.CreateDirectory($"/b/ta-0.{new string('7', 32)}-future");
         await using TestStore store = await TestStore.Open(disk, "/a,/b", waitsForMetadata: true);
-        Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+        Assert.Equal(-1, store.Logs.Runs.PreviousBrokerEpoch);
     }
 
     /// <summary>The checkpoints of that run no longer name the missing log, and the mark of a failed flush is removed.</summary>
@@ -508,7 +511,7 @@ public sealed class LastRunTests
         await using (TestStore store = await TestStore.Open(disk, "/a"))
         {
             store.Create("t").AppendAsLeader(TestBatch.Of(5, "acknowledged"), Client);
-            await store.Logs.EndRunAsync(5, new Uuid(1, 1));
+            await store.Logs.Runs.RegisteredAsync(5, new Uuid(1, 1));
             disk.PowerCut();
         }
 

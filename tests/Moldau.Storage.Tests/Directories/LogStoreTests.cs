@@ -86,13 +86,13 @@ public sealed class LogStoreTests
         var disk = new SimulatedDisk(1);
         await using (TestStore store = await TestStore.Open(disk, "/data"))
         {
-            Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+            Assert.Equal(-1, store.Logs.Runs.PreviousBrokerEpoch);
             await store.Close();
         }
 
         Assert.True(disk.FileExists("/data/" + CleanShutdownFile.Name));
         await using TestStore again = await TestStore.Open(disk, "/data");
-        Assert.Equal(7, again.Logs.PreviousBrokerEpoch);
+        Assert.Equal(7, again.Logs.Runs.PreviousBrokerEpoch);
         Assert.False(disk.FileExists("/data/" + CleanShutdownFile.Name));
     }
 

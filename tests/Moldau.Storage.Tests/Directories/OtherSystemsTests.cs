@@ -80,7 +80,7 @@ public sealed class OtherSystemsTests
         {
             PartitionLog log = store.Create(name);
             log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
-            LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory != log.Directory));
+            LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.First(directory => directory != log.Directory));
             for (int step = 0; step < 10 && move.Outcome == MoveOutcome.Copied; step++)
                 move.Step(1000);
             Assert.Equal(MoveOutcome.Moved, move.Outcome);
@@ -169,7 +169,7 @@ public sealed class OtherSystemsTests
         PartitionLog log = store.Create("t");
         log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
         LogDirectory target = store.Logs.Directories.First(directory => directory != log.Directory);
-        LogMove move = store.Logs.BeginMove(log, target);
+        LogMove move = store.Logs.Moves.Begin(log, target);
         for (int step = 0; step < 10 && move.Outcome == MoveOutcome.Copied; step++)
             move.Step(1000);
         Assert.Equal((MoveOutcome.Moved, target), (move.Outcome, log.Directory));

@@ -156,12 +156,12 @@ public sealed class TieredTopicTests
         SimulatedDisk disk = await KafkaDirectoryAsync(("remote.storage.enable", "true"));
         await using (TestStore store = await TestStore.Open(disk, "/data"))
         {
-            await store.Logs.EndRunAsync(5, new Uuid(1, 1));
+            await store.Logs.Runs.RegisteredAsync(5, new Uuid(1, 1));
             disk.PowerCut();
         }
 
         await using TestStore next = await TestStore.Open(disk, "/data");
-        Assert.Equal(5, next.Logs.PreviousBrokerEpoch);
+        Assert.Equal(5, next.Logs.Runs.PreviousBrokerEpoch);
     }
 
     /// <summary>Apache Kafka has truncated the offsets that were damaged, and has crashed.</summary>
@@ -174,7 +174,7 @@ public sealed class TieredTopicTests
         disk.DeleteFile("/data/.kafka_cleanshutdown");
         await using (TestStore first = await TestStore.Open(disk, "/data"))
         {
-            await first.Logs.EndRunAsync(5, new Uuid(1, 1));
+            await first.Logs.Runs.RegisteredAsync(5, new Uuid(1, 1));
             disk.PowerCut();
         }
 
@@ -191,7 +191,7 @@ public sealed class TieredTopicTests
         SimulatedDisk disk = await KafkaDirectoryAsync();
         await using (TestStore store = await TestStore.Open(disk, "/data"))
         {
-            await store.Logs.EndRunAsync(5, new Uuid(1, 1));
+            await store.Logs.Runs.RegisteredAsync(5, new Uuid(1, 1));
             disk.PowerCut();
         }
 
@@ -199,7 +199,7 @@ public sealed class TieredTopicTests
         disk.Open("/data/tiered-0/00000000000000000100.log", FileOpen.CreateEmpty).Dispose();
         await using TestStore next = await TestStore.Open(disk, "/data", waitsForMetadata: true);
         Assert.Equal([Tiered], next.Logs.UntouchedPartitions);
-        Assert.Equal(-1, next.Logs.PreviousBrokerEpoch);
+        Assert.Equal(-1, next.Logs.Runs.PreviousBrokerEpoch);
     }
 
     /// <summary>The run after the failed flush ends before it has the metadata.</summary>
@@ -235,7 +235,7 @@ public sealed class TieredTopicTests
 
         await using (TestStore again = await TestStore.Open(disk, "/data", waitsForMetadata: true))
         {
-            again.Logs.SettleAbandonedCopies(_ => directory);
+            again.Logs.Moves.SettleAbandonedCopies(_ => directory);
             Assert.Equal(102, again.Logs.OpenUntouched(Tiered, LogConfig.Default)!.FlushedOffset.Value);
         }
 

@@ -54,7 +54,7 @@ public sealed class JournalCrashTests
         {
             await using TestStore store = await TestStore.Open(disk, JournalWorkload.Directories, JournalWorkload.Config);
             Assert.Empty(store.Failures);
-            Assert.False(store.Logs.FirstLoss.HasValue, $"a crash was taken for corruption: {store.Logs.FirstLoss}");
+            Assert.False(store.Logs.Runs.FirstLoss.HasValue, $"a crash was taken for corruption: {store.Logs.Runs.FirstLoss}");
             foreach (LogPromise promise in image.Promises)
             {
                 LogAudit.AssertKeeps(store[promise.Name, 0], promise);

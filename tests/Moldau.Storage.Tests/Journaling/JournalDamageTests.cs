@@ -24,7 +24,7 @@ public sealed class JournalDamageTests
     public async Task A_flipped_bit_in_the_middle_does_not_replace_the_records_of_a_recreated_topic()
     {
         TestStore killed = await TestStore.Open(disk, "/one", journalBytes: 64 << 20);
-        await killed.Logs.EndRunAsync(7, new Uuid(1, 1));
+        await killed.Logs.Runs.RegisteredAsync(7, new Uuid(1, 1));
         TopicPartition[] partitions = [.. Enumerable.Range(0, 16).Select(static index => new TopicPartition("a", index))];
         Array.ForEach(partitions, each => killed.Logs.Create(each, new Uuid(1, 1), LogConfig.Default).Write("old", 40));
         Array.ForEach(partitions, each => killed.Logs.Delete(each));
@@ -38,7 +38,7 @@ public sealed class JournalDamageTests
         Assert.Contains(report.Findings, static finding => finding is { IsDamage: true, Damage.Path: First });
         string[] expected = [.. Enumerable.Range(0, 40).Select(static offset => $"new{offset:D2}")];
         Assert.All(partitions, each => Assert.Equal(expected, store["a", each.Partition].Values()));
-        Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+        Assert.Equal(-1, store.Logs.Runs.PreviousBrokerEpoch);
     }
 
     [Theory]
@@ -63,7 +63,7 @@ public sealed class JournalDamageTests
             damaged.FlipBit(First, position);
             await using TestStore store = await TestStore.Open(damaged, "/one");
             Assert.Equal(expected, store["a", 0].Values());
-            Assert.Equal((position, position < frames[^1].Position ? -1 : 7), (position, store.Logs.PreviousBrokerEpoch));
+            Assert.Equal((position, position < frames[^1].Position ? -1 : 7), (position, store.Logs.Runs.PreviousBrokerEpoch));
         }
     }
 
@@ -106,8 +106,8 @@ public sealed class JournalDamageTests
 
         Assert.Contains(report.Findings, finding => finding.IsDamage && finding.Damage.Path == path);
         Assert.Contains(reports.Files, file => file.Path == path && !file.IsRepaired);
-        Assert.Equal((-1, true), (store.PreviousBrokerEpoch, store.FirstLoss.HasValue));
-        Assert.Empty(store.UnansweredRuns);
+        Assert.Equal((-1, true), (store.Runs.PreviousBrokerEpoch, store.Runs.FirstLoss.HasValue));
+        Assert.Empty(store.Runs.Unanswered);
     }
 
     [Theory]
@@ -126,7 +126,7 @@ public sealed class JournalDamageTests
         {
             image.PowerCut();
             await using TestStore second = await TestStore.Open(image, "/one");
-            Assert.Equal((-1, first["a", 0].LogEndOffset), (second.Logs.PreviousBrokerEpoch, second["a", 0].LogEndOffset));
+            Assert.Equal((-1, first["a", 0].LogEndOffset), (second.Logs.Runs.PreviousBrokerEpoch, second["a", 0].LogEndOffset));
         }
     }
 
@@ -155,7 +155,10 @@ public sealed class JournalDamageTests
 
         await using TestStore store = await TestStore.Open(disk, "/one");
 
-        Assert.Equal(("new02", Records, -1), (store["a", 0].Values()[2], store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+        Assert.Equal(
+            ("new02", Records, -1),
+            (store["a", 0].Values()[2], store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch)
+        );
     }
 
     [Fact]
@@ -170,7 +173,7 @@ public sealed class JournalDamageTests
             damaged.FlipBit(SegmentOf("a"), position);
             await using TestStore store = await TestStore.Open(damaged, "/one");
             Assert.Equal(whole, damaged.Bytes(SegmentOf("a")));
-            Assert.Equal((expected.Count, 7), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+            Assert.Equal((expected.Count, 7), (store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch));
         }
     }
 
@@ -187,7 +190,7 @@ public sealed class JournalDamageTests
 
         await using TestStore store = await TestStore.Open(disk, "/one");
 
-        Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+        Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch));
     }
 
     /// <summary>They refuse a file that begins with an intact frame of another version, and take any other for empty.</summary>
@@ -223,7 +226,7 @@ public sealed class JournalDamageTests
         await using TestStore store = await TestStore.Open(disk, "/one");
 
         Assert.DoesNotContain(last, (string[])[First, Second]);
-        Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+        Assert.Equal(-1, store.Logs.Runs.PreviousBrokerEpoch);
     }
 
     // The first record is flushed in place, each of the others has a frame.
@@ -232,7 +235,7 @@ public sealed class JournalDamageTests
     private async Task<TestStore> OpenAndWriteAsync()
     {
         TestStore store = await TestStore.Open(disk, "/one", journalBytes: 1 << 20);
-        await store.Logs.EndRunAsync(7, new Uuid(1, 1));
+        await store.Logs.Runs.RegisteredAsync(7, new Uuid(1, 1));
         store.Create("a").Write("old", Records);
         return store;
     }

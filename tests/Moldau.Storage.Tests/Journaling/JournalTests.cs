@@ -242,7 +242,7 @@ public sealed class JournalTests
 
         await using TestStore store = await TestStore.Open(disk, "/one");
 
-        Assert.Equal((0, 7), (store.Logs.Vanished.Partitions.Count(), store.Logs.PreviousBrokerEpoch));
+        Assert.Equal((0, 7), (store.Logs.Vanished.Partitions.Count(), store.Logs.Runs.PreviousBrokerEpoch));
     }
 
     [Fact]
@@ -257,7 +257,7 @@ public sealed class JournalTests
 
             await using TestStore store = await TestStore.Open(disk, "/one");
 
-            Assert.Equal((Records + 3, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+            Assert.Equal((Records + 3, -1), (store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch));
             Assert.Equal(Records + 3, Assert.Single(store["a", 0].Damage).To);
         }
     }
@@ -287,7 +287,7 @@ public sealed class JournalTests
             Path.Join("/one/a-0", disk.ListFiles("/one/a-0").Single(static name => name.EndsWith(".cleaned", StringComparison.Ordinal)))
         );
         await using TestStore store = await TestStore.Open(disk, "/one");
-        Assert.Equal((end, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+        Assert.Equal((end, -1), (store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch));
     }
 
     [Fact]
@@ -296,7 +296,7 @@ public sealed class JournalTests
         await CrashAsync();
         Assert.DoesNotContain("brokerEpoch", AtomicFile.Read(disk, "/one", BrokerEpochFile.Name, 1000), StringComparison.Ordinal);
         await using TestStore store = await TestStore.Open(disk, "/one");
-        Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+        Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.Runs.PreviousBrokerEpoch));
     }
 
     [Theory]
@@ -387,7 +387,7 @@ public sealed class JournalTests
     private async Task<TestStore> WriteAsync(int journalBytes = 1 << 20)
     {
         TestStore store = await TestStore.Open(disk, "/one", journalBytes: journalBytes);
-        await store.Logs.EndRunAsync(7, new Uuid(1, 1));
+        await store.Logs.Runs.RegisteredAsync(7, new Uuid(1, 1));
         PartitionLog log = store.Create("a");
         for (int i = 0; i < Records; i++)
             log.AppendAsLeader(TestBatch.Sized(200), Client);

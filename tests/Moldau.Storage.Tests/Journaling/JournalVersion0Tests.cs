@@ -78,7 +78,7 @@ public sealed class JournalVersion0Tests
         await using TestStore store = await TestStore.Open(files, "/one");
         string[] values = [.. Written.SelectMany(each => store["t", each.Partition].Values()).Order(StringComparer.Ordinal)];
         Assert.Equal(Enumerable.Range(0, 120).Select(static i => $"new-{i / 12:D2}-{i % 12:D2}"), values);
-        return store.Logs.PreviousBrokerEpoch;
+        return store.Logs.Runs.PreviousBrokerEpoch;
     }
 
     private void LoseUnflushed()

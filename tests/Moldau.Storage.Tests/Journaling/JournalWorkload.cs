@@ -67,7 +67,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
                 store.Logs.Delete(log.Partition);
                 break;
             case 4 or 5:
-                LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory != log.Directory));
+                LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.First(directory => directory != log.Directory));
                 while (move.Outcome == MoveOutcome.Copied)
                     move.Step(4000);
                 break;

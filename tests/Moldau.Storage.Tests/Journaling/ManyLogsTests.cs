@@ -63,7 +63,7 @@ public sealed class ManyLogsTests
         {
             image.Disk.PowerCut();
             await using TestStore recovered = await TestStore.Open(image.Disk, "/data");
-            Assert.False(recovered.Logs.FirstLoss.HasValue, $"operation {image.Operation}: {recovered.Logs.FirstLoss}");
+            Assert.False(recovered.Logs.Runs.FirstLoss.HasValue, $"operation {image.Operation}: {recovered.Logs.Runs.FirstLoss}");
             foreach (LogPromise promise in image.Promises)
             {
                 LogAudit.AssertKeeps(recovered[promise.Name, 0], promise);

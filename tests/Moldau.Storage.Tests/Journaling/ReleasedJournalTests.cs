@@ -24,6 +24,6 @@ public sealed class ReleasedJournalTests
             Enumerable.Range(0, 120).Select(static i => $"{i:D3}"),
             store.Logs.Logs.SelectMany(static log => log.Values()).Order(StringComparer.Ordinal)
         );
-        Assert.False(store.Logs.FirstLoss.HasValue);
+        Assert.False(store.Logs.Runs.FirstLoss.HasValue);
     }
 }

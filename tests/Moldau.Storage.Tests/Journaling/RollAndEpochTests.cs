@@ -185,7 +185,7 @@ public sealed class RollAndEpochTests
             log.AppendAsLeader(TestBatch.Sized(300_000), new AppendContext((LeaderEpoch)2));
         else
         {
-            for (LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]); move.Outcome == MoveOutcome.Copied; )
+            for (LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]); move.Outcome == MoveOutcome.Copied; )
                 move.Step(4000);
         }
 
@@ -243,7 +243,7 @@ public sealed class RollAndEpochTests
     {
         await using TestStore store = await TestStore.Open(cut, "/data");
         Assert.Empty(store.Failures);
-        Assert.False(store.Logs.FirstLoss.HasValue, $"a crash was taken for corruption: {store.Logs.FirstLoss}");
+        Assert.False(store.Logs.Runs.FirstLoss.HasValue, $"a crash was taken for corruption: {store.Logs.Runs.FirstLoss}");
         foreach (LogPromise promise in image.Promises.Where(static promise => promise.Acknowledged > 0))
         {
             PartitionLog log = store[promise.Name, 0];

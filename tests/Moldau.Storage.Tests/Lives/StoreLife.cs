@@ -217,7 +217,7 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows 
         LogDirectory target = store!.Logs.Directories.First(directory => directory != log.Directory);
         if (target.IsOffline)
             return;
-        move = store.Logs.BeginMove(log, target);
+        move = store.Logs.Moves.Begin(log, target);
         seen.Add("move");
     }
 

@@ -67,7 +67,7 @@ public sealed class LeaderEpochFenceTests
         PartitionLog log = store.Create("t");
         log.AppendAsLeader(TestBatch.Of(5, "a"), Old);
         log.TryBeginEpoch((LeaderEpoch)5, out _);
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.Single(directory => directory != log.Directory));
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.Single(directory => directory != log.Directory));
         while (move.Outcome == MoveOutcome.Copied)
             move.Step(1000);
         Assert.Equal(MoveOutcome.Moved, move.Outcome);

@@ -125,7 +125,7 @@ public sealed class VerificationTests
         PartitionLog log = store.Create("t");
         VerificationGuard guard = Verify(log, 0, 0);
         string former = log.Directory.Path;
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory.Path != former));
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.First(directory => directory.Path != former));
         while (move.Outcome == MoveOutcome.Copied)
             move.Step(1000);
         Assert.NotEqual(former, log.Directory.Path);

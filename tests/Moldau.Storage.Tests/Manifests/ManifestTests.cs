@@ -172,7 +172,7 @@ public sealed class ManifestTests
             Assert.Throws<DamagedRangeException>(() => ClosedSegment.Open(log, 0));
         else
         {
-            LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+            LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
             for (int step = 0; step < 10; step++)
                 move.Step(1000);
             Assert.Equal("/data", log.Directory.Path);

@@ -19,11 +19,11 @@ public sealed class LogMoveTests
         await Play(
             async (store, log, _) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 move.Step(100);
                 move.Cancel();
                 Assert.Equal((MoveOutcome.Cancelled, 0), (move.Outcome, move.Step(100)));
-                Assert.Null(store.Logs.FindMove(log.Partition));
+                Assert.Null(store.Logs.Moves.Find(log.Partition));
                 Assert.Equal("/one", log.Directory.Path);
                 Assert.Equal(20, LogReading.Consume(log, log.LogEndOffset).Count);
                 await Task.CompletedTask;
@@ -37,7 +37,7 @@ public sealed class LogMoveTests
             {
                 using (IFile file = disk.Open("/one/t-0/00000000000000000000.log", FileOpen.ReadWrite))
                     file.Write(100, [0xff, 0xff, 0xff]);
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 Finish(move);
                 Assert.Equal(MoveOutcome.Failed, move.Outcome);
                 Assert.Empty(store.Failures);
@@ -51,7 +51,7 @@ public sealed class LogMoveTests
         await Play(
             (store, log, _) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 while (move.SizeInBytes == 0)
                     move.Step(100);
                 using (SegmentRepair repair = SegmentRepair.Begin(log, 0, isWhole: true)!)
@@ -81,7 +81,7 @@ public sealed class LogMoveTests
         await Play(
             (store, log, disk) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 disk.BeforeOperation += operation =>
                 {
                     // Such a deletion began before the move, and does not cancel it.
@@ -100,7 +100,7 @@ public sealed class LogMoveTests
         await Play(
             (store, log, disk) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 bool isTruncated = false;
                 disk.BeforeOperation += operation =>
                 {
@@ -136,7 +136,7 @@ public sealed class LogMoveTests
         await Play(
             (store, log, disk) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 move.Step(100);
                 disk.Faults.Opening = static path => path.StartsWith("/two", StringComparison.Ordinal) ? DiskFailure.Exhausted : null;
                 Finish(move);
@@ -156,7 +156,7 @@ public sealed class LogMoveTests
                 PartitionLog log = store.Create("t");
                 log.AppendAsLeader(TestBatch.Of(5, "before"), Client);
                 Assert.Equal("/one", log.Directory.Path);
-                LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+                LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
                 // The log has lost its name when the descriptor is missing.
                 store.Disk.Faults.Opening = path =>
                     path == "/one" && !store.Disk.DirectoryExists("/one/t-0") ? DiskFailure.Exhausted : null;
@@ -180,7 +180,7 @@ public sealed class LogMoveTests
                 store.Logs.Start();
                 PartitionLog log = store.Create("t");
                 log.AppendAsLeader(TestBatch.Of(5, "before"), Client);
-                LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+                LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
                 store.Disk.Faults.Opening = path => path == "/two" && store.Disk.DirectoryExists("/two/t-0") ? DiskFailure.Exhausted : null;
                 Finish(move);
                 Assert.Equal((MoveOutcome.Failed, "/one"), (move.Outcome, log.Directory.Path));
@@ -203,17 +203,17 @@ public sealed class LogMoveTests
             {
                 store.Logs.Start();
                 PartitionLog log = store.Create("t");
-                LogMove first = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+                LogMove first = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
                 store.Disk.Faults.Opening = path =>
                     path is "/one" or "/two" && store.Disk.DirectoryExists("/two/t-0") ? DiskFailure.Exhausted : null;
                 Finish(first);
                 Assert.Equal(["t-0"], store.Disk.ListDirectories("/two"));
                 store.Disk.Faults.Opening = null;
-                LogMove second = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+                LogMove second = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
                 Finish(second);
                 Assert.Equal((MoveOutcome.Failed, "/one"), (second.Outcome, log.Directory.Path));
                 await store.Pass(TimeSpan.FromMinutes(3));
-                LogMove third = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+                LogMove third = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
                 Finish(third);
                 await store.Pass(TimeSpan.FromMinutes(3));
                 Assert.Equal((MoveOutcome.Moved, "/two"), (third.Outcome, log.Directory.Path));
@@ -238,7 +238,7 @@ public sealed class LogMoveTests
             store.Logs.Prefer(new TopicPartition("t", 0), store.Logs.Directories[0]);
             PartitionLog log = Fill(store);
             Assert.Equal(("/one", true), (log.Directory.Path, disk.DirectoryExists("/two/t-0")));
-            LogMove move = store.Logs.BeginMove(log, Two(store));
+            LogMove move = store.Logs.Moves.Begin(log, Two(store));
             Finish(move);
             Assert.Equal((MoveOutcome.Moved, "/two"), (move.Outcome, log.Directory.Path));
             Assert.Empty(store.Failures);
@@ -258,7 +258,7 @@ public sealed class LogMoveTests
                 log.Roll();
                 log.RequestFlush();
                 log.SetHighWatermark(log.LogEndOffset);
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 Assert.Equal(0, await store.Clean());
                 move.Cancel();
                 Assert.Equal(1, await store.Clean());
@@ -274,7 +274,7 @@ public sealed class LogMoveTests
                 log.Roll();
                 log.RequestFlush();
                 log.SetHighWatermark(log.LogEndOffset);
-                Finish(store.Logs.BeginMove(log, Two(store)));
+                Finish(store.Logs.Moves.Begin(log, Two(store)));
                 Assert.Equal("/two", log.Directory.Path);
                 log.Roll();
                 log.RequestFlush();
@@ -291,7 +291,7 @@ public sealed class LogMoveTests
         await Play(
             (store, log, disk) =>
             {
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 move.Step(100);
                 Assert.True(store.Logs.Delete(log.Partition));
                 Assert.Equal(MoveOutcome.Cancelled, move.Outcome);
@@ -311,7 +311,7 @@ public sealed class LogMoveTests
                 Assert.Equal(ErrorCode.None, log.DeleteRecords((Offset)3));
                 Assert.Equal(ErrorCode.None, log.PersistLogStart());
                 log.AssignEpoch((LeaderEpoch)9);
-                LogMove move = store.Logs.BeginMove(log, Two(store));
+                LogMove move = store.Logs.Moves.Begin(log, Two(store));
                 Assert.Equal(20, move.OffsetLag);
                 int steps = 0;
                 while (move.Outcome == MoveOutcome.Copied)
@@ -357,7 +357,7 @@ public sealed class LogMoveTests
                     if (operation.Kind == DiskOperationKind.Rename && operation.Path.EndsWith("-future", StringComparison.Ordinal))
                         Two(store).Checkpoints.WriteAll();
                 };
-                Finish(store.Logs.BeginMove(log, Two(store)));
+                Finish(store.Logs.Moves.Begin(log, Two(store)));
                 disk.Kill();
                 await using TestStore again = await TestStore.Open(disk, MoveWorkload.Directories);
                 Assert.Equal(("/two", 3L), (again["t", 0].Directory.Path, again["t", 0].LogStartOffset.Value));
@@ -382,7 +382,7 @@ public sealed class LogMoveTests
                 log.PersistLogStart();
                 Assert.Empty(LogReading.Consume(log, log.LogEndOffset, committed: true));
                 LogDirectory target = store.Logs.Directories.First(directory => directory != log.Directory);
-                Finish(store.Logs.BeginMove(log, target));
+                Finish(store.Logs.Moves.Begin(log, target));
                 Assert.Equal(target, log.Directory);
                 Assert.Empty(LogReading.Consume(log, log.LogEndOffset, committed: true));
                 return Task.CompletedTask;
@@ -397,8 +397,8 @@ public sealed class LogMoveTests
         Assert.EndsWith("-future", Assert.Single(disk.ListDirectories("/two")), StringComparison.Ordinal);
         await using TestStore again = await TestStore.Open(disk, MoveWorkload.Directories);
         Assert.Equal("/one", again["t", 0].Directory.Path);
-        Assert.Equal(Two(again), again.Logs.TakeInterruptedMove(new TopicPartition("t", 0)));
-        Assert.Null(again.Logs.TakeInterruptedMove(new TopicPartition("t", 0)));
+        Assert.Equal(Two(again), again.Logs.Moves.TakeInterrupted(new TopicPartition("t", 0)));
+        Assert.Null(again.Logs.Moves.TakeInterrupted(new TopicPartition("t", 0)));
     }
 
     [Fact]
@@ -409,7 +409,7 @@ public sealed class LogMoveTests
         await using TestStore store = await TestStore.Open(disk, MoveWorkload.Directories);
         Assert.True(store.Logs.PutAside(new TopicPartition("t", 0)));
         store.Create("t");
-        Assert.Null(store.Logs.TakeInterruptedMove(new TopicPartition("t", 0)));
+        Assert.Null(store.Logs.Moves.TakeInterrupted(new TopicPartition("t", 0)));
     }
 
     [Fact]
@@ -429,9 +429,9 @@ public sealed class LogMoveTests
         await Play(
             (store, log, _) =>
             {
-                LogMove move = store.Logs.BeginMove(log, log.Directory);
+                LogMove move = store.Logs.Moves.Begin(log, log.Directory);
                 Assert.Equal((MoveOutcome.Moved, 0), (move.Outcome, move.Step(100)));
-                Assert.Null(store.Logs.FindMove(log.Partition));
+                Assert.Null(store.Logs.Moves.Find(log.Partition));
                 Assert.Equal(20, LogReading.Consume(log, log.LogEndOffset).Count);
                 return Task.CompletedTask;
             }
@@ -454,7 +454,7 @@ public sealed class LogMoveTests
                     target = store.Logs.Directories.Single(directory => directory != source);
                 Assert.Equal((true, false), (Names(source), Names(target)));
 
-                await target.RunBlocking(() => Finish(store.Logs.BeginMove(log, target)));
+                await target.RunBlocking(() => Finish(store.Logs.Moves.Begin(log, target)));
                 await store.Pass(TimeSpan.FromSeconds(7));
 
                 Assert.Equal((false, true), (Names(source), Names(target)));
@@ -468,7 +468,7 @@ public sealed class LogMoveTests
     private static async Task InterruptAsync(SimulatedDisk disk)
     {
         await using TestStore store = await TestStore.Open(disk, MoveWorkload.Directories);
-        LogMove move = store.Logs.BeginMove(Fill(store), Two(store));
+        LogMove move = store.Logs.Moves.Begin(Fill(store), Two(store));
         while (move.SizeInBytes == 0)
             move.Step(100);
         await store.Close();

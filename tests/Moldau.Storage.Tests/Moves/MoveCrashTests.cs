@@ -13,7 +13,7 @@ public sealed class MoveCrashTests
         var disk = new SimulatedDisk(1);
         await using TestStore store = await TestStore.Open(disk, "/one,/two");
         PartitionLog log = store.Create("t");
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory != log.Directory));
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.First(directory => directory != log.Directory));
         move.IsHeld = true;
         move.Step(4000);
         for (ulong seed = 1; seed <= 32; seed++)
@@ -21,7 +21,7 @@ public sealed class MoveCrashTests
             SimulatedDisk image = disk.Clone(seed);
             image.PowerCut();
             await using TestStore restarted = await TestStore.Open(image, "/one,/two");
-            Assert.Null(restarted.Logs.FirstLoss);
+            Assert.Null(restarted.Logs.Runs.FirstLoss);
         }
     }
 

@@ -78,7 +78,7 @@ public sealed class MoveMarkTests
 
     private static void Move(TestStore store, PartitionLog log)
     {
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
         while (move.Outcome == MoveOutcome.Copied)
             move.Step(1000);
     }

@@ -65,7 +65,7 @@ internal sealed class MoveWorkload(SimulatedDisk disk, FlushPolicy policy = Flus
         LogDirectory directory = store.Logs.Directories.First(each => each.Path == target);
         if (log.Directory == directory || log.Directory.IsOffline || directory.IsOffline)
             return;
-        LogMove move = store.Logs.BeginMove(log, directory);
+        LogMove move = store.Logs.Moves.Begin(log, directory);
         for (int step = 0; move.Outcome == MoveOutcome.Copied && step < 60; step++)
         {
             move.Step(300);

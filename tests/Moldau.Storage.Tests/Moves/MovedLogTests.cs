@@ -54,7 +54,7 @@ public sealed class MovedLogTests
         var disk = new SimulatedDisk(1);
         await using TestStore store = await TestStore.Open(disk, "/one,/two");
         PartitionLog log = store.Create("t");
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory != log.Directory));
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories.First(directory => directory != log.Directory));
         var changed = new LogConfig { RetentionMs = -1 };
         var publisher = new Thread(() =>
         {
@@ -116,7 +116,7 @@ public sealed class MovedLogTests
         };
         cleaner.Start();
         Assert.True(isFlushing.Wait(Patience));
-        LogMove move = store.Logs.BeginMove(log.Log, store.Logs.Directories[1]);
+        LogMove move = store.Logs.Moves.Begin(log.Log, store.Logs.Directories[1]);
         while (move.Outcome == MoveOutcome.Copied)
             move.Step(1000);
         Assert.True(cleaner.Join(Patience));
@@ -154,7 +154,7 @@ public sealed class MovedLogTests
         for (int i = 0; i < 5; i++)
             log.AppendAsLeader(TestBatch.Idempotent(7, 0, i, 1), Client);
         log.SetHighWatermark(log.LogEndOffset);
-        LogMove move = store.BeginMove(log, store.Directories.First(directory => directory != log.Directory));
+        LogMove move = store.Moves.Begin(log, store.Directories.First(directory => directory != log.Directory));
         bool isHeld = false;
         Thread? worker = null;
         worker = new Thread(() => work(log, () =>

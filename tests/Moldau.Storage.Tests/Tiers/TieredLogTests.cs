@@ -146,7 +146,7 @@ public sealed class TieredLogTests
     {
         await using TestStore store = await TestStore.Open(disk, "/one,/two", Tiered);
         PartitionLog log = Offload(Fill(store));
-        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories[1]);
+        LogMove move = store.Logs.Moves.Begin(log, store.Logs.Directories[1]);
         for (int i = 0; move.Outcome == MoveOutcome.Copied && i < 100; i++)
             move.Step(300);
         Assert.Equal(("/two", 0, 4), (log.Directory.Path, log.LogStartOffset.Value, log.LocalStartOffset.Value));

@@ -149,7 +149,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             return;
         // The broker leaves the ISR, so that any other member is elected first.
         if (mark is null)
-            store.AdmitLoss(LossSign.ReplicaHeld, replica.Name);
+            store.Runs.AdmitLoss(LossSign.ReplicaHeld, replica.Name);
         await Scheduler.RunBlockingOn(directory.Path, () =>
             store.Held.MarkIn(directory, replica.TopicId, replica.Name.Partition, note.ToString())
         );

@@ -21,14 +21,14 @@ internal sealed partial class OutdatedDirectories
         // Apache Kafka does not record its runs, and restored or recovered metadata has none.
         if (node.Metadata.Image.Cluster.Broker(node.Options.NodeId) is not { IsMoldau: true } last || last.IncarnationId == Uuid.Zero)
             return;
-        All = store.FindOutdated(last.Epoch, last.IncarnationId, last.Directories);
+        All = store.Runs.FindOutdated(last.Epoch, last.IncarnationId, last.Directories);
         MayIncludeMetadata = All.Count > 0 && store.Directories.Except(All).All(each => each.Path != node.Options.MetadataLogDir);
         foreach (LogDirectory directory in All)
             Found(node.Logger, directory.Path);
         // With a backup, the logs of such a directory are compared with that.
         if (node.Options.Values.Get(BackupConfigKeys.Enable))
             return;
-        foreach (LogDirectory directory in store.FindReturned(last.Epoch, last.IncarnationId, last.Directories))
+        foreach (LogDirectory directory in store.Runs.FindReturned(last.Epoch, last.IncarnationId, last.Directories))
             ReportReplaced(store, directory, last);
     }
 

@@ -56,18 +56,18 @@ internal sealed class PreviousRegistration(TailServices node, LogStore store, Uu
     }
 
     /// <summary>Called before the first registration.</summary>
-    public Task BeginAsync() => store.BeginRunAsync(incarnation);
+    public Task BeginAsync() => store.Runs.BeginAsync(incarnation);
 
     /// <summary>Called when a registration was accepted.</summary>
-    public Task EndAsync(long brokerEpoch) => store.EndRunAsync(brokerEpoch, incarnation);
+    public Task EndAsync(long brokerEpoch) => store.Runs.RegisteredAsync(brokerEpoch, incarnation);
 
     /// <summary>
     /// Returns the epoch of the last registration; -1 if records may have been lost since, and null while the metadata are too old to tell.
     /// </summary>
     public long? Find()
     {
-        if (store.UnansweredRuns.Count == 0)
-            return store.PreviousBrokerEpoch;
+        if (store.Runs.Unanswered.Count == 0)
+            return store.Runs.PreviousBrokerEpoch;
         TimeProvider time = node.Scheduler.Time;
         if (firstAsked < 0)
             firstAsked = time.GetTimestamp();
@@ -76,8 +76,8 @@ internal sealed class PreviousRegistration(TailServices node, LogStore store, Uu
         bool isCurrent = committed >= 0 && image.Provenance.LastContainedOffset >= committed - 1;
         if (!isCurrent && time.GetElapsedTime(firstAsked) < Patience)
             return null;
-        return image.Cluster.Broker(node.Options.NodeId) is { } known && store.UnansweredRuns.Contains(known.IncarnationId)
+        return image.Cluster.Broker(node.Options.NodeId) is { } known && store.Runs.Unanswered.Contains(known.IncarnationId)
             ? known.Epoch
-            : store.PreviousBrokerEpoch;
+            : store.Runs.PreviousBrokerEpoch;
     }
 }

@@ -81,8 +81,8 @@ internal sealed class StartRecovery(
         }
 
         held.Overrides.ReportUnused();
-        if (store.Claim is { Basis: ClaimBasis.None } claim)
-            node.Logger.LossAdmitted(store.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
+        if (store.Runs.Claim is { Basis: ClaimBasis.None } claim)
+            node.Logger.LossAdmitted(store.Runs.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
     }
 
     /// <summary>
@@ -129,7 +129,7 @@ internal sealed class StartRecovery(
             IsCountedOn(name, id => store.Vanished.IsOf(name, id))
         );
         foreach (TopicPartition name in displaced.Concat(vanished))
-            store.AdmitLoss(LossSign.LogVanished, name);
+            store.Runs.AdmitLoss(LossSign.LogVanished, name);
     }
 
     private bool IsCountedOn(TopicPartition name, Predicate<Uuid> isTopic) =>
@@ -142,7 +142,7 @@ internal sealed class StartRecovery(
     {
         MetadataImage image = node.Metadata.Image;
         // Recovered metadata does not know which replicas are in sync.
-        bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(image) is null;
+        bool isComplete = store.Runs.WasClosedComplete && TopicSettings.RewindOf(image) is null;
         if (isComplete && !store.Held.All.Any())
             return [];
         foreach (PartitionLog log in isComplete ? [] : store.Logs)
@@ -156,9 +156,9 @@ internal sealed class StartRecovery(
     }
 
     private bool IsDamaged(ComparedReplica[] replicas) =>
-        store.FirstLoss is not null
+        store.Runs.FirstLoss is not null
         // An earlier start may have found the damage, and ended before it registered.
-        || (node.IsDurable && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
+        || (node.IsDurable && store.Runs.PreviousBrokerEpoch < 0 && store.Runs.Unanswered.Count == 0)
         || replicas.OfType<LogTail>().Any(static tail => tail.Log.Damage.Count > 0)
         // A stop normally marks all directories, so one without the mark may be a snapshot of the running node.
         || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.Findings.WasClean).Count()
@@ -174,7 +174,7 @@ internal sealed class StartRecovery(
         if (lacking.Length == 0)
             return;
         node.Logger.TailsIncomplete(lacking.Length, lacking[0].Name.ToString(), lacking[0].Lack!);
-        store.AdmitLoss(LossSign.LacksRecords, lacking[0].Name);
+        store.Runs.AdmitLoss(LossSign.LacksRecords, lacking[0].Name);
     }
 
     private async Task CompareWithAsync(BackupComparison saved, ComparedReplica[] compared, CancellationToken cancellation)
@@ -184,7 +184,7 @@ internal sealed class StartRecovery(
         IEnumerable<PartitionLog> Trusted() =>
             Electable().Where(log => !lacking.Contains(log.Partition) && !log.Directory.IsOutdated && !IsHeld(log.TopicId, log.Partition));
 
-        bool isWhole = store.PreviousBrokerEpoch >= 0;
+        bool isWhole = store.Runs.PreviousBrokerEpoch >= 0;
         if (held.Overrides.AllowsAll)
             held.Overrides.UsedAll("the comparison with the backup is skipped");
         LaterBackup? later = held.Overrides.AllowsAll ? null : await saved.FindLaterAsync(Trusted, isWhole, cancellation);
