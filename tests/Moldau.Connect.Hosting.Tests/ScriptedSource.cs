@@ -16,6 +16,8 @@ internal sealed class SourceScript
     /// <summary>Gets the offset from which each instance has started, or 0.</summary>
     public ConcurrentQueue<long> Starts { get; } = [];
 
+    public TaskCompletionSource Polled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public ConcurrentQueue<long> Commits { get; } = [];
 
     public Action<ConnectConfig, ISourceTaskContext> OnStart { get; set; } = static (_, _) => { };
@@ -49,8 +51,11 @@ internal sealed class ScriptedSource(SourceScript script) : SourceConnector
             script.OnStart(config, context);
         }
 
-        public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellation) =>
-            (await script.Polls.Reader.ReadAsync(cancellation))();
+        public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellation)
+        {
+            script.Polled.TrySetResult();
+            return (await script.Polls.Reader.ReadAsync(cancellation))();
+        }
 
         public override ValueTask CommitAsync(IReadOnlyList<SourcePosition> committed, CancellationToken cancellation)
         {

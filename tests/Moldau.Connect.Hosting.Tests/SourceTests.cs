@@ -180,6 +180,7 @@ public sealed class SourceTests
         await using Scene scene = await Scene.StartAsync();
         await scene.Kafka.CreateTopicAsync("out");
         await scene.RunAsync("s", Scripted);
+        await Scene.UntilAsync(() => scene.Source.Polled.Task.IsCompleted);
         await scene.SendAsync("PUT", "/connectors/s/pause");
         await scene.Worker.WaitForAsync("s", "PAUSED");
         scene.Source.Return(Record(1, "a"));
@@ -222,6 +223,12 @@ public sealed class SourceTests
         );
         await scene.SendAsync("PUT", "/connectors/s/topics/reset");
         Assert.Equal("""{"s":{"topics":[]}}""", (await scene.SendAsync("GET", "/connectors/s/topics")).Text);
+
+        scene.Source.Return(Record(3, "a", "w3"));
+        await Scene.UntilAsync(async () =>
+            (await scene.SendAsync("GET", "/connectors/s/topics")).Text.Contains("w3", StringComparison.Ordinal)
+        );
+        Assert.Equal("""{"s":{"topics":["w3"]}}""", (await scene.SendAsync("GET", "/connectors/s/topics")).Text);
     }
 
     [Fact]

@@ -186,12 +186,17 @@ internal sealed class Herder
         [
             .. runners.Values.Where(static runner => runner.Stopped is { IsCompleted: true }).Select(static runner => runner.Id),
         ];
-        ImmutableDictionary<JobId, JobRunner> before = runners,
-            next = before.RemoveRange(ended);
-        foreach (JobId job in wanted.Where(job => !next.ContainsKey(job) && MayStart(job, config)).ToArray())
-            next = next.Add(job, new JobRunner(this, job, config, isRestart: ended.Contains(job)));
-        runners = next;
-        if (next != before)
+        ImmutableDictionary<JobId, JobRunner> kept = runners.RemoveRange(ended);
+        JobRunner[] added =
+        [
+            .. from job in wanted
+            where !kept.ContainsKey(job) && MayStart(job, config)
+            select new JobRunner(this, job, config, isRestart: ended.Contains(job)),
+        ];
+        // In this order: once a job does anything, the status is no longer that of its predecessor.
+        runners = kept.AddRange(added.Select(static runner => KeyValuePair.Create(runner.Id, runner)));
+        Array.ForEach(added, static runner => runner.Start());
+        if (ended.Length + added.Length > 0)
             Statuses.Wake();
         if (!hasAskedForRebalance && FindRebalanceReason(config) is { } reason)
         {

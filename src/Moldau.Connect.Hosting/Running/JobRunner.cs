@@ -24,7 +24,7 @@ internal sealed class JobRunner
     private readonly CancellationTokenSource stopping = new(),
         abandoning = new();
     private readonly Herder herder;
-    private readonly Task running;
+    private Task running = Task.CompletedTask;
     private volatile JobStatus status;
     private volatile bool isPaused;
     private ConnectorSettings? settings;
@@ -32,7 +32,7 @@ internal sealed class JobRunner
     private int failures;
     private long attemptAt;
 
-    /// <summary>Starts a job.</summary>
+    /// <summary>Prepares a job.</summary>
     /// <param name="herder">The herder.</param>
     /// <param name="id">The job.</param>
     /// <param name="config">The state of the config topic.</param>
@@ -43,7 +43,6 @@ internal sealed class JobRunner
         Context = new JobContext(Worker, id);
         isPaused = Entry.Target == TargetState.Paused;
         status = new JobStatus(isRestart ? JobState.Restarting : JobState.Unassigned, Worker.Id, Version: Worker.PluginOf(Entry)?.Version);
-        running = Worker.Scheduler.Start(id.ToString(), RunAsync);
     }
 
     public Worker Worker => herder.Worker;
@@ -116,6 +115,9 @@ internal sealed class JobRunner
                 or ErrorCode.InvalidRecord
                 or ErrorCode.InvalidTimestamp
                 or ErrorCode.InvalidTopicException;
+
+    /// <summary>Starts the job.</summary>
+    public void Start() => running = Worker.Scheduler.Start(Id.ToString(), RunAsync);
 
     /// <summary>Begins to stop the job. No code of a plug-in runs on the caller's thread.</summary>
     public void Stop(Action ended)

@@ -87,13 +87,16 @@ internal sealed class StatusPublisher(Herder herder)
     {
         try
         {
-            if (herder.Assignment is not { } assignment || FindChanges(assignment, isLast, isTrial: true).Count == 0)
+            KeyValuePair<ActiveTopic, int>[] topics = used.ToArray();
+            if (herder.Assignment is not { } assignment || FindChanges(assignment, topics, isLast, isTrial: true).Count == 0)
                 return true;
             // In this order: a status that is read belongs to a connector that is known.
             await Worker.Statuses.ReadAsync(cancellation);
             await Worker.Configs.ReadAsync(cancellation);
-            await Worker.Producer.ProduceAllAsync(FindChanges(assignment, isLast, isTrial: false), cancellation);
+            await Worker.Producer.ProduceAllAsync(FindChanges(assignment, topics, isLast, isTrial: false), cancellation);
             await Worker.Statuses.ReadAsync(cancellation);
+            // Otherwise the next round would undo a reset of the topics.
+            Array.ForEach(topics, written => used.TryRemove(written));
             return true;
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException)
@@ -104,7 +107,7 @@ internal sealed class StatusPublisher(Herder herder)
         }
     }
 
-    private List<ProducerRecord> FindChanges(Assignment assignment, bool isLast, bool isTrial)
+    private List<ProducerRecord> FindChanges(Assignment assignment, KeyValuePair<ActiveTopic, int>[] topics, bool isLast, bool isTrial)
     {
         (StatusState stored, ConfigState config, StatusLog log) = (Worker.Statuses.State, Worker.Configs.State, Worker.StatusRecords);
         IReadOnlyDictionary<JobId, JobRunner> runners = herder.Runners;
@@ -135,7 +138,7 @@ internal sealed class StatusPublisher(Herder herder)
         }
 
         records.AddRange(stored.Topics.Where(active => config.Find(active.Connector) is null).Select(log.Forget));
-        foreach ((ActiveTopic active, int task) in used)
+        foreach ((ActiveTopic active, int task) in topics)
         {
             if (stored.Topics.Contains(active) || config.Find(active.Connector) is null)
                 used.TryRemove(active, out _);
