@@ -66,7 +66,7 @@ public class OutboxAdmin
                 OutboxStatus status = await GetStatusAsync(cancellation);
                 string? cause = status.StopReason ?? (await ListParkedAsync(1, cancellation) is [var first] ? first.Error : null);
                 throw new TimeoutException(
-                    $"the outbox of {parts.Database.Name} still has {status.Backlog} waiting and {status.Parked + status.HeldBack} parked records: {cause ?? "check that a relay runs, and its log"}"
+                    $"the outbox of {parts.Database.Name} still has records (waiting: {status.Backlog}, parked: {status.Parked + status.HeldBack}): {cause ?? "check that a relay runs, and its log"}"
                 );
             }
 
