@@ -14,6 +14,9 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
     private const string Noun = "connector",
         Running = "running";
 
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10),
+        Pause = TimeSpan.FromMilliseconds(100);
+
     private readonly Declared<Declaration> declared = new(Noun);
 
     /// <inheritdoc/>
@@ -46,7 +49,7 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
                 planner.Lacks(place, "connectors need a Connect cluster. For 'moldau apply', name it with --connect");
             return;
         }
-        ConnectorStatus[] existing = await api.ListAsync(planner.Cancellation);
+        ConnectorStatus[] existing = await ListAsync(api, declared.Contains, planner.Cancellation);
         foreach ((string name, Place place, Declaration connector) in declared.All)
             planner.Problems.ForEach([connector], _ =>
                 Plan(name, place, connector, Array.Find(existing, each => each.Name == name), api, planner)
@@ -73,10 +76,23 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
         AddMap(
             document,
             "connectors",
-            from connector in scope.Reaches(Noun) && connect is { } api ? await api.ListAsync(target.Cancellation) : []
+            from connector in scope.Reaches(Noun) && connect is { } api
+                ? await ListAsync(api, name => scope.Includes(Noun, name), target.Cancellation)
+                : []
             where scope.Includes(Noun, connector.Name)
             select (connector.Name, (JsonNode)Export(connector))
         );
+
+    // Just after a change, the status does not tell whether a connector is to run. One that no worker takes counts as running.
+    private static async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, CancellationToken cancellation)
+    {
+        for (long began = api.Time.GetTimestamp(); ; await Task.Delay(Pause, api.Time, cancellation))
+        {
+            ConnectorStatus[] all = await api.ListAsync(cancellation);
+            if (!all.Any(each => each.Own.IsChanging && matters(each.Name)) || api.Time.GetElapsedTime(began) > Settling)
+                return all;
+        }
+    }
 
     private static void Plan(string name, Place place, Declaration wanted, ConnectorStatus? present, ConnectApi api, Planner planner)
     {

@@ -25,8 +25,8 @@ internal sealed record MovePlan(
 /// <summary>Moves a connector between two Connect clusters over REST: check, stop, copy the offsets, start.</summary>
 /// <remarks>
 /// It keeps no state, and can be repeated after a failure at any step. The connector never runs in both clusters, and stays in the old one,
-/// stopped. The new cluster's offsets are removed before the stop. If it has other offsets than the old one after that, it has run since, and
-/// they are not replaced.
+/// stopped. Before the stop, the new cluster's offsets are removed unless they are the old one's. If the two differ after it, the connector
+/// may have run in the new cluster since, so a repeated move replaces nothing and leaves the choice to the user.
 /// </remarks>
 internal sealed partial class ConnectorMove(string name, ConnectApi source, ConnectApi target, CancellationToken cancellation)
 {
@@ -107,13 +107,13 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
             await target.SendAsync(HttpMethod.Put, PathOf(name, "resume"), null, cancellation);
         }
         // A task counts as running before it has reached its system, so it is looked at twice.
-        await WaitAsync(target, "started", static connector =>
-            connector.Worst is { IsChanging: false, State: not "STOPPED" }
-            && (connector.Tasks.Count > 0 || connector.Own.State != "RUNNING")
-        );
+        await WaitAsync(target, "started", HasStarted);
         await Task.Delay(LastCommit, target.Time, cancellation);
-        return await WaitAsync(target, "started", static connector => !connector.Worst.IsChanging);
+        return await WaitAsync(target, "started", HasStarted);
     }
+
+    private static bool HasStarted(ConnectorStatus connector) =>
+        connector.Worst is { IsChanging: false, State: not "STOPPED" } && (connector.Tasks.Count > 0 || connector.Own.State != "RUNNING");
 
     private static void Apply(IReadOnlyDictionary<string, string> changes, MovePlan plan, bool isToMoldau)
     {

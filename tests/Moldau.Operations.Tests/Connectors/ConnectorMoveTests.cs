@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Connect;
 using Moldau.Connect.Sinks;
+using Moldau.Declarative;
+using Moldau.Declarative.Kinds;
 using Moldau.Operations.Connectors;
 using Moldau.Processes;
 using Moldau.Testing;
@@ -167,6 +169,20 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
             (await ChildProcess.RunAsync(MoldauProgram.BuiltExecutable(), arguments)).Succeeded();
     }
 
+    [Fact]
+    public async Task A_stopped_connector_that_is_between_two_states_is_exported_as_stopped()
+    {
+        await first.Http.PutAsync("/connectors/read/stop", null);
+        await first.WaitForAsync("read", "STOPPED");
+        using Changing changing = new(first, "RESTARTING");
+        using ConnectApi api = new(first.Url, TimeSpan.FromMinutes(1), TimeProvider.System, changing);
+
+        ResourceTarget target = new(kafka.Client, default) { Warn = Assert.Fail };
+        JsonObject exported = await ResourceKind.ExportAsync([new ConnectorKind(api)], target, Scope.Everything);
+
+        Assert.Equal((true, "stopped"), (changing.HasShown, (string?)exported["connectors"]!["read"]!["state"]));
+    }
+
     private Task<TestConnect> StartAsync(string group) =>
         kafka.StartConnectAsync(
             new ConnectPlugins().AddSinks(),
@@ -195,14 +211,22 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
     /// <summary>Shows the connector of a cluster in a passing state the first time that it is asked for.</summary>
     private sealed class Changing(TestConnect cluster, string state) : HttpMessageHandler
     {
-        private bool hasShown;
+        public bool HasShown { get; private set; }
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            if (hasShown || request.RequestUri != new Uri(new Uri(cluster.Url), "/connectors/read/status"))
-                return await Network.SendAsync(request, cancellationToken);
-            hasShown = true;
-            return new() { Content = new StringContent($$"""{"connector":{"state":"{{state}}"},"tasks":[]}""") };
+            HttpResponseMessage response = await Network.SendAsync(request, cancellationToken);
+            string url = request.RequestUri!.AbsoluteUri;
+            if (
+                HasShown
+                || !url.StartsWith($"{cluster.Url}/", StringComparison.Ordinal)
+                || !url.Contains("status", StringComparison.Ordinal)
+            )
+                return response;
+            JsonNode answer = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken))!;
+            (answer["read"]?["status"] ?? answer)["connector"]!["state"] = state;
+            (response.Content, HasShown) = (new StringContent(answer.ToJsonString()), true);
+            return response;
         }
     }
 
