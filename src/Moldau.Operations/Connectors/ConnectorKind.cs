@@ -49,7 +49,7 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
                 planner.Lacks(place, "connectors need a Connect cluster. For 'moldau apply', name it with --connect");
             return;
         }
-        ConnectorStatus[] existing = await ListAsync(api, declared.Contains, planner.Cancellation);
+        ConnectorStatus[] existing = await ListAsync(api, declared.Contains, planner.Target);
         foreach ((string name, Place place, Declaration connector) in declared.All)
             planner.Problems.ForEach([connector], _ =>
                 Plan(name, place, connector, Array.Find(existing, each => each.Name == name), api, planner)
@@ -77,20 +77,24 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             document,
             "connectors",
             from connector in scope.Reaches(Noun) && connect is { } api
-                ? await ListAsync(api, name => scope.Includes(Noun, name), target.Cancellation)
+                ? await ListAsync(api, name => scope.Includes(Noun, name), target)
                 : []
             where scope.Includes(Noun, connector.Name)
             select (connector.Name, (JsonNode)Export(connector))
         );
 
-    // Just after a change, the status does not tell whether a connector is to run. One that no worker takes counts as running.
-    private static async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, CancellationToken cancellation)
+    // Just after a change, the status does not tell whether a connector is to run.
+    private static async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, ResourceTarget target)
     {
-        for (long began = api.Time.GetTimestamp(); ; await Task.Delay(Pause, api.Time, cancellation))
+        for (long began = api.Time.GetTimestamp(); ; await Task.Delay(Pause, api.Time, target.Cancellation))
         {
-            ConnectorStatus[] all = await api.ListAsync(cancellation);
-            if (!all.Any(each => each.Own.IsChanging && matters(each.Name)) || api.Time.GetElapsedTime(began) > Settling)
-                return all;
+            ConnectorStatus[] all = await api.ListAsync(target.Cancellation);
+            ConnectorStatus[] changing = Array.FindAll(all, each => each.Own.IsChanging && matters(each.Name));
+            if (changing.Length > 0 && api.Time.GetElapsedTime(began) < Settling)
+                continue;
+            foreach (ConnectorStatus connector in changing)
+                target.Warn($"connector '{connector.Name}' is still {connector.Own.State}, and is taken for one that is to run");
+            return all;
         }
     }
 
