@@ -32,6 +32,18 @@ internal sealed class OracleCase(JsonObject line, ApiKey tableApi)
     /// <summary>Asked again for a while until the answers agree: brokers learn of changes after the controller answered.</summary>
     public bool Settles { get; } = (bool?)line["settle"] ?? false;
 
+    /// <summary>Only reads what a broker has learned from the controller, so answers that must agree may be asked for until they do.</summary>
+    public bool ReadsMetadata =>
+        Api
+            is ApiKey.ApiVersions
+                or ApiKey.DescribeAcls
+                or ApiKey.DescribeClientQuotas
+                or ApiKey.DescribeConfigs
+                or ApiKey.DescribeDelegationToken
+                or ApiKey.DescribeTopicPartitions
+                or ApiKey.DescribeUserScramCredentials
+                or ApiKey.ListConfigResources;
+
     /// <summary>What it settles at is that the topic is unknown.</summary>
     public bool SettlesAtUnknown { get; } = (bool?)line["unknown"] ?? false;
 

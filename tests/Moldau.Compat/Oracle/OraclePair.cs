@@ -164,12 +164,13 @@ public class OraclePair : IAsyncLifetime
             BothAsync(_moldau!.AskAsync(asked, version, token), _kafka!.AskAsync(asked, version, token));
         (JsonNode ours, JsonNode theirs) = await AskAsync();
         (string, string) Forms() => (AnswerForm.Of(ours, _moldau!, asked.Masked), AnswerForm.Of(theirs, _kafka!, asked.Masked));
-        if (asked.Settles)
+        if (asked.Settles || asked is { ReadsMetadata: true, Ours: null })
         {
             using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
             for (
                 long startedAt = Stopwatch.GetTimestamp();
-                Stopwatch.GetElapsedTime(startedAt) < SettleTime && !IsSettled(Forms(), asked.SettlesAtUnknown);
+                Stopwatch.GetElapsedTime(startedAt) < SettleTime
+                    && !IsSettled(Forms(), acceptsErrors: !asked.Settles || asked.SettlesAtUnknown);
 
             )
             {
@@ -188,9 +189,9 @@ public class OraclePair : IAsyncLifetime
         theirs.Contains(OracleNode.NoAnswer, StringComparison.Ordinal) ? $"\n{_kafka!.Process.Log}" : "";
 
     // Two nodes that both have not got there yet agree, too.
-    private static bool IsSettled((string Ours, string Theirs) forms, bool atUnknown) =>
+    private static bool IsSettled((string Ours, string Theirs) forms, bool acceptsErrors) =>
         forms.Ours == forms.Theirs
-        && (atUnknown || !Unsettled.Any(code => forms.Ours.Contains($"\"errorCode\":{(short)code},", StringComparison.Ordinal)));
+        && (acceptsErrors || !Unsettled.Any(code => forms.Ours.Contains($"\"errorCode\":{(short)code},", StringComparison.Ordinal)));
 
     private static IEnumerable<string> Created(JsonNode answer) =>
         answer is JsonObject && answer["topics"] is JsonArray topics
