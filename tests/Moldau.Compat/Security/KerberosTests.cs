@@ -59,8 +59,8 @@ public sealed class KerberosTests(KerberosRealm realm)
             token: deadline.Token
         );
 
-        string log = node.Log;
         await node.StopAsync();
+        string log = node.Log;
         Assert.True(ours.ExitCode == 0 && java.ExitCode == 0, $"moldau: {ours.Errors}\nkafka: {java.Output}{java.Errors}\nnode: {log}");
         Assert.Contains("check that the clocks of client and broker agree", late.Errors);
         Assert.Contains("Kerberos refused the client: GenericFailure; check the clocks", log);

@@ -55,6 +55,7 @@ public sealed class TlsClientTests
             token: deadline.Token
         );
         Assert.Contains("SslAuthenticationException", refused.Errors + refused.Output);
+        await node.StopAsync();
         Assert.Contains("the client has sent no certificate", node.Log);
     }
 

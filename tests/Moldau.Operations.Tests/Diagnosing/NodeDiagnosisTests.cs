@@ -119,7 +119,8 @@ public sealed class NodeDiagnosisTests
         );
         await ward.Nodes.CrashAsync(died);
         await using ServerAccess access = AccessTo(ward.AddressOf(3 - died), TimeSpan.FromSeconds(died == 1 ? 5 : 30));
-        IReadOnlyList<Finding> findings = (await Doctor.ExamineAsync(access)).Findings;
+        // A node counts as running for 2 s after its last fetch, which a busy leader handles late.
+        IReadOnlyList<Finding> findings = (await Doctor.ExamineAsync(access, new() { Interval = TimeSpan.FromSeconds(6) })).Findings;
         Assert.Equal(rule, findings[0].Rule);
         Assert.Contains(words, findings[0].Text, StringComparison.Ordinal);
         Assert.DoesNotContain(findings, static each => each.Rule == RuleNames.BrokerAddress);
