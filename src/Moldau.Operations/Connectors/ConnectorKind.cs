@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
+using Moldau.Client;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
+using Moldau.Protocol;
 using static Moldau.Operations.Connectors.ConnectApi;
 
 namespace Moldau.Operations.Connectors;
@@ -14,10 +16,12 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
     private const string Noun = "connector",
         Running = "running";
 
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10),
-        Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Declared<Declaration> declared = new(Noun);
+
+    /// <summary>Gets how long to wait for a connector that is between two states.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
     public override IReadOnlyList<string> Sections => ["connectors"];
@@ -49,7 +53,7 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
                 planner.Lacks(place, "connectors need a Connect cluster. For 'moldau apply', name it with --connect");
             return;
         }
-        ConnectorStatus[] existing = await ListAsync(api, declared.Contains, planner.Target);
+        ConnectorStatus[] existing = await ListAsync(api, declared.Contains, planner.Cancellation);
         foreach ((string name, Place place, Declaration connector) in declared.All)
             planner.Problems.ForEach([connector], _ =>
                 Plan(name, place, connector, Array.Find(existing, each => each.Name == name), api, planner)
@@ -77,24 +81,20 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             document,
             "connectors",
             from connector in scope.Reaches(Noun) && connect is { } api
-                ? await ListAsync(api, name => scope.Includes(Noun, name), target)
+                ? await ListAsync(api, name => scope.Includes(Noun, name), target.Cancellation)
                 : []
             where scope.Includes(Noun, connector.Name)
             select (connector.Name, (JsonNode)Export(connector))
         );
 
-    // Just after a change, the status does not tell whether a connector is to run.
-    private static async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, ResourceTarget target)
+    // A worker answers a change before it carries it out. Until then, the status does not tell whether the connector will run.
+    private async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, CancellationToken cancellation)
     {
-        for (long began = api.Time.GetTimestamp(); ; await Task.Delay(Pause, api.Time, target.Cancellation))
+        for (long began = api.Time.GetTimestamp(); ; await Task.Delay(Pause, api.Time, cancellation))
         {
-            ConnectorStatus[] all = await api.ListAsync(target.Cancellation);
-            ConnectorStatus[] changing = Array.FindAll(all, each => each.Own.IsChanging && matters(each.Name));
-            if (changing.Length > 0 && api.Time.GetElapsedTime(began) < Settling)
-                continue;
-            foreach (ConnectorStatus connector in changing)
-                target.Warn($"connector '{connector.Name}' is still {connector.Own.State}, and is taken for one that is to run");
-            return all;
+            ConnectorStatus[] all = await api.ListAsync(cancellation);
+            if (!all.Any(each => each.Own.IsChanging && matters(each.Name)) || api.Time.GetElapsedTime(began) >= Patience)
+                return all;
         }
     }
 
@@ -170,11 +170,18 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             await api.SendAsync(HttpMethod.Put, PathOf(name, "resume"), null, cancellation);
     }
 
+    // "unassigned" and "restarting" equal no declared state, so a plan requests the declared one.
     private static string StateOf(ConnectorStatus connector) =>
-        connector.Own.State is "PAUSED" or "STOPPED" ? connector.Own.State.ToLowerInvariant() : Running;
+        connector.Own is { State: "PAUSED" or "STOPPED" } or { IsChanging: true } ? connector.Own.State.ToLowerInvariant() : Running;
 
     private static JsonObject Export(ConnectorStatus connector)
     {
+        if (connector.Own.IsChanging)
+            throw new KafkaException(
+                ErrorCode.InvalidRequest,
+                $"connector '{connector.Name}' is {connector.Own.State}, so it is unknown whether it is running, paused or stopped. "
+                    + "Repeat the command when a worker has taken it, or leave it out with --scope"
+            );
         JsonObject json = new() { ["class"] = connector.Class };
         if (StateOf(connector) != Running)
             json["state"] = StateOf(connector);

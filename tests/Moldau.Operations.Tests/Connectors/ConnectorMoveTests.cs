@@ -4,6 +4,7 @@ using Moldau.Connect;
 using Moldau.Connect.Sinks;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
+using Moldau.Declarative.Planning;
 using Moldau.Operations.Connectors;
 using Moldau.Processes;
 using Moldau.Testing;
@@ -181,6 +182,44 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
         JsonObject exported = await ResourceKind.ExportAsync([new ConnectorKind(api)], target, Scope.Everything);
 
         Assert.Equal((true, "stopped"), (changing.HasShown, (string?)exported["connectors"]!["read"]!["state"]));
+    }
+
+    [Fact]
+    public async Task A_connector_that_stays_between_two_states_is_not_taken_for_a_running_one()
+    {
+        await first.Http.PutAsync("/connectors/read/stop", null);
+        await first.WaitForAsync("read", "STOPPED");
+        string file = Path.Join(folder.FullName, "connectors.yaml");
+        await File.WriteAllTextAsync(
+            file,
+            $$"""
+            connectors:
+              read:
+                class: FileStreamSource
+                config: {file: {{Input}}, topic: lines, value.converter: StringConverter}
+            """
+        );
+        ResourceTarget target = new(kafka.Client, default) { Warn = Assert.Fail };
+
+        KafkaException refusal = await Assert.ThrowsAsync<KafkaException>(() =>
+            WhileUnassignedAsync(kind => ResourceKind.ExportAsync([kind], target, Scope.Everything))
+        );
+        ResourcePlan plan = await WhileUnassignedAsync(kind =>
+        {
+            ResourceFiles files = new([kind], Assert.Fail);
+            files.Read([file]);
+            return new Planner(target, files).PlanAsync();
+        });
+
+        Assert.StartsWith("connector 'read' is UNASSIGNED", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal([new FieldChange("state", "unassigned", "running")], Assert.Single(plan.Changes).Fields);
+
+        async Task<T> WhileUnassignedAsync<T>(Func<ConnectorKind, Task<T>> run)
+        {
+            using Changing changing = new(first, "UNASSIGNED");
+            using ConnectApi api = new(first.Url, TimeSpan.FromMinutes(1), TimeProvider.System, changing);
+            return await run(new ConnectorKind(api) { Patience = TimeSpan.Zero });
+        }
     }
 
     private Task<TestConnect> StartAsync(string group) =>
