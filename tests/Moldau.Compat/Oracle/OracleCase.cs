@@ -29,10 +29,10 @@ internal sealed class OracleCase(JsonObject line, ApiKey tableApi)
     /// <summary>No answer is expected: what is compared is whether the connection lives on.</summary>
     public bool IsOneWay { get; } = (bool?)line["oneWay"] ?? false;
 
-    /// <summary>Asked again for a while until the answers agree: brokers learn of changes after the controller answered.</summary>
+    /// <summary>Asked again for a while until the answers agree, and the topic or coordinator is there.</summary>
     public bool Settles { get; } = (bool?)line["settle"] ?? false;
 
-    /// <summary>Only reads what a broker has learned from the controller, so answers that must agree may be asked for until they do.</summary>
+    /// <summary>Asked again for a while until the answers agree: a broker learns of a change after the controller has answered.</summary>
     public bool ReadsMetadata =>
         Api
             is ApiKey.ApiVersions
