@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. Ends with `N passed, N failed` for the whole run. CONTRIBUTING.md has the details.
 #
-#   ./test.sh                  some tests of every project (tests/quick.txt); needs only the .NET SDK
+#   ./test.sh                  some tests of every project (tests/support/quick.txt); needs only the .NET SDK
 #   ./test.sh --full           all tests but the category "long", on the published program; installs the third-party programs that they use
-#   ./test.sh --long           everything, in parts of at most 30 minutes: "full", and those of tests/long.txt
+#   ./test.sh --long           everything, in parts of at most 30 minutes: "full", and those of tests/support/long.txt
 #   ./test.sh --long PART...   only these parts; --parts prints their names
 #   ./test.sh --no-install     with --full or --long: uses only what is installed
 #
@@ -14,7 +14,7 @@ cd "$(dirname "$0")" || exit
 
 say() { printf '%s\n' "$*" >&2; }
 
-all_parts() { echo full; awk '/^[a-z]/ && !seen[$1]++ { print $1 }' tests/long.txt; }
+all_parts() { echo full; awk '/^[a-z]/ && !seen[$1]++ { print $1 }' tests/support/long.txt; }
 
 install=1 full=0 long=0 parts=''
 for argument in "$@"; do
@@ -37,7 +37,7 @@ hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? part_seconds : full ? 900 : 120))}
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
 # What the quick run leaves out: everything that is neither in src nor a test of it without third-party programs.
-only_full='^(bench/|examples/|tests/Moldau\.(Compat|Load\.Tests))'
+only_full='^(bench/|examples/|tests/[a-z]+/Moldau\.(Compat|Load\.Tests))'
 
 logs=$(mktemp -d)
 watchdog='' publisher=''
@@ -71,8 +71,8 @@ publish() {
 }
 
 prepare_tools() {
-  if [[ $install = 1 && $long = 1 ]]; then tests/install-tools.sh --long; elif [ $install = 1 ]; then tests/install-tools.sh; fi
-  tests/java-archives.sh
+  if [[ $install = 1 && $long = 1 ]]; then tests/support/install-tools.sh --long; elif [ $install = 1 ]; then tests/support/install-tools.sh; fi
+  tests/support/java-archives.sh
 }
 
 # Adds the filters for the quick tests of a project to `options`.
@@ -83,18 +83,18 @@ select_quick() {
       -*) excluded+=("*.${name#-}*") ;;
       *) included+=("*.$name*") ;;
     esac
-  done < <(awk -v project="$1" '$1 == project { for (i = 2; i <= NF; i++) print $i }' tests/quick.txt)
+  done < <(awk -v project="$1" '$1 == project { for (i = 2; i <= NF; i++) print $i }' tests/support/quick.txt)
   [ ${#included[@]} = 0 ] || options+=(--filter-method "${included[@]}")
   [ ${#excluded[@]} = 0 ] || options+=(--filter-not-method "${excluded[@]}")
   options+=(--filter-not-trait category=long category=full)
 }
 
-# Prints what tests/long.txt names for a part and a project, with "*" for the whole project. For "rest", what the other parts take away.
+# Prints what tests/support/long.txt names for a part and a project, with "*" for the whole project. For "rest", what the other parts take away.
 listed() {
   awk -v part="$1" -v project="$2" '/^[a-z]/ && $2 == project && (part == "rest" ? $1 !~ /seeds$/ : $1 == part) {
     if (NF == 2) print "*"
     for (i = 3; i <= NF; i++) print "*." $i "*"
-  }' tests/long.txt
+  }' tests/support/long.txt
 }
 
 # Adds the filters for the tests of a project in the current long part to `options`.
@@ -119,16 +119,16 @@ is_in_part() {
 # Without the history of the repository the variables stay unset, and the tests that need them are skipped.
 build_releases() {
   local previous=900abe9f older=2dbd0536 without_restore_points=8fcaf312 folder
-  [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
-  [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
-  ! folder=$(tests/earlier-release.sh $older src/Moldau) || export MOLDAU_OLDER=$folder/moldau
-  ! folder=$(tests/earlier-release.sh $older examples/Sales) || export MOLDAU_OLDER_SALES=$folder/Sales
-  ! folder=$(tests/earlier-release.sh $without_restore_points src/Moldau) || export MOLDAU_WITHOUT_POINTS=$folder/moldau
+  [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
+  [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
+  ! folder=$(tests/support/earlier-release.sh $older src/Moldau) || export MOLDAU_OLDER=$folder/moldau
+  ! folder=$(tests/support/earlier-release.sh $older examples/Sales) || export MOLDAU_OLDER_SALES=$folder/Sales
+  ! folder=$(tests/support/earlier-release.sh $without_restore_points src/Moldau) || export MOLDAU_WITHOUT_POINTS=$folder/moldau
 }
 
 # Tells whether a job runs in the culture tr-TR: libraries do, because they run in the culture of an application. The program does not.
 has_culture() {
-  case ${1#tests/Moldau.} in
+  case ${1#tests/*/Moldau.} in
     examples/* | Api.* | Cli.* | Compat* | Fuzz* | House.* | Load.* | Operations.* | Simulation.* | Web.*) false ;;
     *) [ "$has_icu" = 1 ] ;;
   esac
@@ -191,7 +191,7 @@ run_scripts() {
   while read -ra command; do
     file=$logs/${command[0]##*/}-$part
     if is_published && "${command[@]}" >"$file.log" 2>&1 </dev/null; then echo "  succeeded: 1" >>"$file.log"; else touch "$file.failed"; fi
-  done < <(awk -v part="$part" '$1 == part && $2 ~ /\.sh$/ { $1 = ""; print }' tests/long.txt)
+  done < <(awk -v part="$part" '$1 == part && $2 ~ /\.sh$/ { $1 = ""; print }' tests/support/long.txt)
 }
 
 # A worker runs its own kind of jobs, and then helps with the other.
@@ -258,10 +258,10 @@ fi
 
 plan_jobs() {
   computing=() waiting=()
-  for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,Sales}.Tests/*.csproj; do
+  for file in tests/*/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,Sales}.Tests/*.csproj; do
     project=${file%/*} job=${file%/*}:$part
     is_in_part "$project" || continue
-    case ${project#tests/Moldau.} in
+    case ${project#tests/*/Moldau.} in
       *Fixtures | Processes) ;; # libraries
       Cli.Tests | Client.Tests | Compat | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
       Simulation.Tests | Storage.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
@@ -288,4 +288,4 @@ done
 
 [ $full = 1 ] || echo "./test.sh --full runs the other tests, with third-party clients"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
-MOLDAU_LIST_SKIPPED=$long tests/report.sh "$logs"
+MOLDAU_LIST_SKIPPED=$long tests/support/report.sh "$logs"

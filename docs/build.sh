@@ -25,13 +25,13 @@ stage_pages() {
 stage_assemblies() {
   local list project assembly types
   mkdir "$stage/assemblies"
-  for list in src/*/PublicAPI.Shipped.txt; do
+  for list in src/*/*/PublicAPI.Shipped.txt; do
     project=$(dirname "$list")
     assembly=$project/bin/Release/net11.0/$(basename "$project")
     [ -f "$assembly.dll" ] || { echo "$assembly.dll is missing: dotnet build Moldau.slnx -c Release" >&2; exit 1; }
     cp "$assembly.dll" "$assembly.xml" "$stage/assemblies"
   done
-  types=$(grep -hE '^[A-Z][A-Za-z0-9_.<>, ]+$' src/*/PublicAPI.*.txt | sed -E 's/<[^>]*>/.[0-9]/g' | paste -sd '|' -)
+  types=$(grep -hE '^[A-Z][A-Za-z0-9_.<>, ]+$' src/*/*/PublicAPI.*.txt | sed -E 's/<[^>]*>/.[0-9]/g' | paste -sd '|' -)
   cat >"$stage/filter.yml" <<EOF
 apiRules:
 - include: { type: Type, uidRegex: '^($types)\$' }

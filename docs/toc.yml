@@ -71,7 +71,7 @@
   - name: Admin client
     href: dotnet/admin.md
   - name: Host configuration
-    href: ../src/Moldau.Client.Hosting/README.md
+    href: ../src/client/Moldau.Client.Hosting/README.md
   - name: Migrating from Confluent.Kafka
     href: dotnet/from-confluent-kafka.md
   - name: Testing with Kafka
@@ -79,9 +79,9 @@
   - name: Connectors
     href: dotnet/connectors.md
   - name: Embedded brokers
-    href: ../src/Moldau.Hosting/README.md
+    href: ../src/server/Moldau.Hosting/README.md
   - name: Aspire
-    href: ../src/Moldau.Aspire.Hosting/README.md
+    href: ../src/testing/Moldau.Aspire.Hosting/README.md
   - name: Stream processing
     href: dotnet/streams/README.md
     items:

@@ -10,7 +10,7 @@ set -euo pipefail
 specs=$(cd "$(dirname "$0")" && pwd)
 
 for tool in spin gcc; do
-  command -v $tool >/dev/null || { echo "specs: $tool is missing; install it, or run tests/install-tools.sh --long" >&2; exit 2; }
+  command -v $tool >/dev/null || { echo "specs: $tool is missing; install it, or run tests/support/install-tools.sh --long" >&2; exit 2; }
 done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

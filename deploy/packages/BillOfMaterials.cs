@@ -177,7 +177,7 @@ internal static class Notices
             text.Append($"\n---- {licence} ----\n\n{TextOf(licence)}");
         foreach (string notice in packages.SelectMany(static package => package.FurtherNotices).Distinct())
             text.Append($"\n---- Code of others in these libraries ----\n\n{notice}");
-        string declarations = Path.Combine(Folder(), "..", "..", "src", "Moldau.Schemas", "THIRD-PARTY-NOTICES.txt");
+        string declarations = Path.Combine(Folder(), "..", "..", "src", "core", "Moldau.Schemas", "THIRD-PARTY-NOTICES.txt");
         text.Append($"\n---- Code of others in Moldau ----\n\n{File.ReadAllText(declarations)}");
         return text.ToString().ReplaceLineEndings("\n");
     }

@@ -21,7 +21,7 @@ fi
 mkdir -p artifacts
 {
   echo '<Solution>'
-  for project in src/*/*.csproj; do echo "  <Project Path=\"../$project\" />"; done
+  for project in src/Moldau/*.csproj src/*/*/*.csproj; do echo "  <Project Path=\"../$project\" />"; done
   echo '</Solution>'
 } > artifacts/Packages.slnx
 

@@ -1,5 +1,5 @@
 name: Tools
-description: Installs the .NET SDK, and the package managers that tests/install-tools.sh uses, in a Debian container.
+description: Installs the .NET SDK, and the package managers that tests/support/install-tools.sh uses, in a Debian container.
 runs:
   using: composite
   steps:
