@@ -1,7 +1,7 @@
 using System.Runtime.Versioning;
 using Moldau.Commands;
 using Moldau.KafkaTools;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Starting;
 
 namespace Moldau;

@@ -9,7 +9,7 @@ using Moldau.Broker.Tests.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Benchmarks.Requests;
 

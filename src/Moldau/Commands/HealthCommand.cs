@@ -4,7 +4,7 @@ using System.Text;
 using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Commands;
 

@@ -9,7 +9,7 @@ using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Security.Sasl;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 using Moldau.Starting;
 using Moldau.Web;
 using Moldau.Web.Schemas;

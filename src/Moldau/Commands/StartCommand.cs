@@ -6,7 +6,7 @@ using Moldau.Commands.Storage;
 using Moldau.Hosting;
 using Moldau.Operations.Formats;
 using Moldau.Output;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Starting;
 using Moldau.Starting.Images;
 using Moldau.Storage.Files;

@@ -6,7 +6,7 @@ using Moldau.Client.Connections;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Starting;
 
 namespace Moldau.KafkaTools;

@@ -6,7 +6,7 @@ using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Output;
 using Moldau.Security.Sasl.Jaas;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.KafkaTools;
 

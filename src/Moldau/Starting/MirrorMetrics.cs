@@ -1,5 +1,5 @@
 using Moldau.Broker.Metrics;
-using Moldau.Mirroring.Hosting;
+using Moldau.Mirroring.Service;
 
 namespace Moldau.Starting;
 

@@ -5,7 +5,7 @@ using Moldau.Client.Waiting;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Mirroring;
-using Moldau.Mirroring.Hosting;
+using Moldau.Mirroring.Service;
 using Moldau.Protocol;
 using Moldau.Security;
 

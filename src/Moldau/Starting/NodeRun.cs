@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Hosting;
 using Moldau.Output;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Starting.Images;
 
 namespace Moldau.Starting;

@@ -1,7 +1,7 @@
 using Moldau.Hosting.Services;
 using Moldau.Hosting.Services.Web;
 using Moldau.Mirroring;
-using Moldau.Mirroring.Hosting;
+using Moldau.Mirroring.Service;
 using Moldau.Starting.Tables;
 using Moldau.Web;
 using Moldau.Web.Schemas;

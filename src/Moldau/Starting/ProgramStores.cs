@@ -1,7 +1,7 @@
 using Moldau.ObjectStores;
 using Moldau.ObjectStores.Azure;
 using Moldau.ObjectStores.S3;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Starting;
 

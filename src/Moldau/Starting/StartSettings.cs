@@ -3,7 +3,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Starting.Images;
 using Moldau.Starting.Tables;
 using Moldau.Storage.Files;

@@ -1,5 +1,5 @@
 using Moldau.Client;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Disk;
 using Moldau.Streams.Instances;
 

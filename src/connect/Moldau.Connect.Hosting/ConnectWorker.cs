@@ -3,7 +3,7 @@ using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Rest;
 using Moldau.Connect.Hosting.Running;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web;
 
 namespace Moldau.Connect.Hosting;

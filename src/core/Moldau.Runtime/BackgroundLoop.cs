@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Runs background work in turns, one at a time, and does for all such work what it would otherwise repeat: starting when there is

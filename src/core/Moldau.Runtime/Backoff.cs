@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Computes exponential backoff with a jitter of 20%, so that clients and nodes do not retry in step (KIP-580).</summary>
 public sealed class Backoff(IScheduler scheduler, TimeSpan first, TimeSpan longest)

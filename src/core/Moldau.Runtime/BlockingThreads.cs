@@ -1,4 +1,6 @@
-namespace Moldau.Protocol.Transport;
+using Moldau.Protocol;
+
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Dedicated threads for work that blocks on a device, so that a slow fsync never holds a thread-pool thread that timers and network

@@ -1,4 +1,6 @@
-namespace Moldau.Protocol.Transport;
+using Moldau.Protocol;
+
+namespace Moldau.Runtime;
 
 /// <summary>
 /// A pool of pinned buffers in size classes from 4 KiB to 2 MiB. Last in, first out, because the first touch of a fresh page costs more

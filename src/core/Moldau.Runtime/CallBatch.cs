@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Collects the receives, or the sends, of the connections of one thread and submits them with one system call.</summary>
 /// <param name="ring">Null if the system has no io_uring. Then nothing is collected, and each connection uses ordinary calls.</param>

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Recognizes connections that a host has refused. Unlike silence, a refusal shows that nothing listens at the address.</summary>
 internal static class ConnectionRefusal

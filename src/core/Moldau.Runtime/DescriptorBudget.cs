@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Divides the file descriptors of a process between connections and files. The system always assigns the lowest free number. Connections

@@ -1,4 +1,6 @@
-namespace Moldau.Protocol.Transport;
+using Moldau.Protocol;
+
+namespace Moldau.Runtime;
 
 /// <summary>Reads file regions into the page cache on a thread that may block, before a socket thread sends them.</summary>
 /// <param name="runBlocking">Runs blocking work and completes when the work is done. Used for files whose disk has no threads of its

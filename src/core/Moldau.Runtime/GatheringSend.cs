@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>A vectored send (writev) of several buffers, awaitable without allocation.</summary>
 internal sealed class GatheringSend() : SocketAsyncEventArgs(true), IValueTaskSource<int>

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Runs the asynchronous code of a node or client. In production it is the thread pool. In simulation it is one thread that picks the next

@@ -1,6 +1,7 @@
+using Moldau.Protocol;
 using System.Net;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Opens and accepts network connections. Sockets in production, a simulated network in tests.</summary>
 public interface ITransport

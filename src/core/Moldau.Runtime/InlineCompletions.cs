@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Lets the sockets of <see cref="SocketTransport"/> continue on the runtime's threads that wait for sockets, which saves a change of

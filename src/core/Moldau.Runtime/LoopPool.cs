@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Keeps idle objects in a stack for each socket thread, and in a shared one. A request may end on another loop than it began, so a stack

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Holds the code that continues on a <see cref="PollLoop"/> after a wait (docs/design/requests.md#waits). The loop is woken only if it

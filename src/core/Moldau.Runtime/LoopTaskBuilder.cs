@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 #pragma warning disable CA1822 // The compiler calls the members of a builder on an instance.
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Lets code continue on a <see cref="PollLoop"/> after a wait, instead of on the thread pool (docs/design/requests.md#waits). Such code

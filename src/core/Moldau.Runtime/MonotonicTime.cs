@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>The monotonic clock, which does not jump when the clock of the machine is set.</summary>
 public static class MonotonicTime

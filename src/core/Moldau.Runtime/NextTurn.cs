@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Specifies when a <see cref="BackgroundLoop"/> takes its next turn.</summary>
 public readonly record struct NextTurn

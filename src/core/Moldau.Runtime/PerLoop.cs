@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Holds an instance for each socket thread, and one that all other threads share. The instances must be thread-safe all the same, since

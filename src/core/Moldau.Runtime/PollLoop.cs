@@ -1,9 +1,10 @@
+using Moldau.Protocol;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// An event loop on its own thread: waits for many connections (epoll) and serves those that are ready one after the other, on its own

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// The <see cref="PollLoop"/> threads that serve accepted connections. They are created when the first listener opens: at the first

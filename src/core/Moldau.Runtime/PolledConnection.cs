@@ -1,7 +1,8 @@
+using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// A TCP connection that is served by a <see cref="PollLoop"/>. A small request costs one receive and one send, both on the stack of the

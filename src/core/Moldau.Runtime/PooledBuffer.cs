@@ -1,4 +1,6 @@
-namespace Moldau.Protocol.Transport;
+using Moldau.Protocol;
+
+namespace Moldau.Runtime;
 
 /// <summary>
 /// A buffer of a <see cref="BufferPool"/>. It has one owner, who disposes it exactly once. Disposing it twice violates an invariant.

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Represents the outcome of a call of an async method that has waited or failed. See <see cref="LoopTaskBuilder{TResult}"/>.</summary>
 internal class PooledCall<TResult> : IValueTaskSource<TResult>, IValueTaskSource

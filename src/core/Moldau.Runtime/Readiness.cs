@@ -1,6 +1,6 @@
 using System.Threading.Tasks.Sources;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Readiness of one direction of a socket, awaitable without allocation. The owner of that direction calls <see cref="Clear"/> and waits.

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Checks on a pair of sockets that an io_uring can send and receive, before connections depend on it.</summary>
 internal static partial class RingProbe

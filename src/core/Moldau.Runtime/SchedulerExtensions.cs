@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 internal static class SchedulerExtensions
 {

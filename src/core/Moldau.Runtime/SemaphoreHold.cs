@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Holds a count of a semaphore for the scope of a <c>using</c>.</summary>
 internal readonly struct SemaphoreHold : IDisposable

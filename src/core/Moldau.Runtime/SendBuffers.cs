@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Chooses the send buffer of an accepted connection for which no size is configured.</summary>
 internal static class SendBuffers

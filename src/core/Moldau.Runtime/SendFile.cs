@@ -1,8 +1,9 @@
+using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Linux's sendfile: the kernel copies bytes from the page cache to the socket, not through the process. Other systems copy regions through

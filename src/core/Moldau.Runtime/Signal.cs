@@ -1,4 +1,6 @@
-namespace Moldau.Protocol.Transport;
+using Moldau.Protocol;
+
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Wakes a loop when there is work, or after a timeout. Signals that arrive before the next wait count as one. Any thread may signal; one

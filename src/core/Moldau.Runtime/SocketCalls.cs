@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Linux's system calls for non-blocking sockets. Errors are <see cref="IOException"/>s.</summary>
 internal static partial class SocketCalls

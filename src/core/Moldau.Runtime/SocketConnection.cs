@@ -1,7 +1,8 @@
+using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>A TCP connection on the runtime's asynchronous sockets. Receives and sends allocate nothing in steady state.</summary>
 internal sealed class SocketConnection : TcpConnection

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Accepts TCP connections on a socket.</summary>
 /// <param name="socket">A bound, listening socket.</param>

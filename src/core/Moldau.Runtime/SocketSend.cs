@@ -1,8 +1,9 @@
+using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Sends segments in order with as few system calls as possible: small pieces and small file regions are copied side by side into one

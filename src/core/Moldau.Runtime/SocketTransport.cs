@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// TCP over sockets. On Linux, accepted connections and those of followers are served by a <see cref="PollLoop"/>. All other

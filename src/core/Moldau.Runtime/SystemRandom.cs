@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Cryptographic random bytes. On Linux they come from the kernel directly: .NET's generator would load OpenSSL, which costs 4 MB and a

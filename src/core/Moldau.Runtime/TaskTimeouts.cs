@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Waits for tasks with a timeout. <c>Task.WhenAny</c> cannot be used: after a timeout it would continue on the thread pool, off the

@@ -1,7 +1,8 @@
+using Moldau.Protocol;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Common part of TCP connections: addresses, closing, and the count of sent bytes.</summary>
 internal abstract class TcpConnection(Socket socket) : IConnection

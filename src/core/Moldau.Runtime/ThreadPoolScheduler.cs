@@ -1,6 +1,7 @@
+using Moldau.Protocol;
 using System.Collections.Concurrent;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// The production scheduler: the thread pool, and separate threads for blocking work, some of them for each device. Thread-safe.

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Length of a thread's time slice (EEVDF scheduler, Linux 6.12). A woken thread with a short slice preempts a thread with a longer one at

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Limits of buffers and sockets.</summary>
 public static class TransportLimits

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Limits how often a warning is logged that every connection could cause: the first time, then once in an interval, with the number of

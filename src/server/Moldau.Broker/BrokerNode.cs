@@ -11,7 +11,7 @@ using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 

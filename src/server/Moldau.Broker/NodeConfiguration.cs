@@ -2,7 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Broker;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Storage;
 
 namespace Moldau.Hosting;

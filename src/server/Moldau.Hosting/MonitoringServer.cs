@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Http;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Hosting;
 

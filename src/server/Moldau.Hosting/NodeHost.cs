@@ -4,7 +4,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Files;
 
 namespace Moldau.Hosting;

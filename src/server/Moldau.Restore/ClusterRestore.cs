@@ -13,7 +13,7 @@ using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;

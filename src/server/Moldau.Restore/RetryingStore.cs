@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Restore;
 

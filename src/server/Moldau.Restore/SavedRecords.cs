@@ -2,7 +2,7 @@ using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;

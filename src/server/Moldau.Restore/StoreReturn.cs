@@ -4,7 +4,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;

@@ -6,7 +6,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 

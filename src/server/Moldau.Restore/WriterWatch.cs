@@ -1,7 +1,7 @@
 using Moldau.Broker.Backups;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;

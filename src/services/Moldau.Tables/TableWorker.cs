@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Moldau.Client;
 using Moldau.Client.Producing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Working;
 

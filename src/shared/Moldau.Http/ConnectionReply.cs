@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Http;
 

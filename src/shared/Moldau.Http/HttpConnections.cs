@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Http;
 

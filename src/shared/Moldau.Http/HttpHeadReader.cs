@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Http;
 

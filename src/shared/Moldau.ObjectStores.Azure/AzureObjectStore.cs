@@ -4,7 +4,7 @@ using Azure.Identity;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using MsalServiceException = Microsoft.Identity.Client.MsalServiceException;
 
 namespace Moldau.ObjectStores.Azure;

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.ObjectStores.S3;
 

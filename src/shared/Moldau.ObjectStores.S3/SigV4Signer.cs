@@ -4,7 +4,7 @@ using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 using Amazon.Runtime.Signing;
 using Amazon.SecurityToken;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.ObjectStores.S3;
 

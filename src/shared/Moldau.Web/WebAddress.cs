@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Web;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Tls;
 using Moldau.Web.Serving;
 
 namespace Moldau.Web;

@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Network;
 using Moldau.Storage.Files;
 

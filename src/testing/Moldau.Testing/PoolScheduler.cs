@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Testing;
 

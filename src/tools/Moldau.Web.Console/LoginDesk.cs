@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.OAuth;
 using Moldau.Web.Markup;

@@ -4,7 +4,7 @@ using Moldau.Client.Schemas;
 using Moldau.Http;
 using Moldau.Operations;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;

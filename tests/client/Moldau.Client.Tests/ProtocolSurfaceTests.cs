@@ -1,6 +1,6 @@
 using System.Reflection;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Tests;
 

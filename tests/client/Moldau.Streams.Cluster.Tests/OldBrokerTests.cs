@@ -2,7 +2,7 @@ using System.Net;
 using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 
 namespace Moldau.Streams.Cluster.Tests;

@@ -1,5 +1,5 @@
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Sinks.Tests;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Moldau.ObjectStores;
 using Moldau.ObjectStores.S3;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Sinks.Tests;
 

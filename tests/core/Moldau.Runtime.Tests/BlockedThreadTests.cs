@@ -1,7 +1,7 @@
+using Moldau.Protocol;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Tests that a disk that hangs does not stop the connections whose thread it has caught.</summary>
 public sealed class BlockedThreadTests

@@ -1,6 +1,6 @@
-using Moldau.Protocol.Transport;
+using Moldau.Protocol;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class BufferPoolTests
 {

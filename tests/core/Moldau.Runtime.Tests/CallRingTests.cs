@@ -1,8 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Systems that let a process create an io_uring but refuse to use it.</summary>
 public sealed class CallRingTests

@@ -1,10 +1,10 @@
+using Moldau.Protocol;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>File regions that are not in the page cache are read on another thread before a socket thread sends them.</summary>
 public sealed partial class ColdRegionTests : IDisposable

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Behaviour of a listener when the process runs out of file descriptors.</summary>
 public sealed class DescriptorTests

@@ -1,7 +1,6 @@
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class DiskFlushTests
 {

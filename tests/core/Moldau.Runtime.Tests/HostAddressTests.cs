@@ -1,7 +1,6 @@
 using System.Net;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class HostAddressTests
 {

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Runtime.Tests;
 

@@ -1,6 +1,6 @@
-using Moldau.Protocol.Transport;
+using Moldau.Protocol;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Tests on which thread code continues after a wait.</summary>
 public sealed class LoopWaitTests

@@ -1,6 +1,5 @@
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class MemoryShareTests
 {

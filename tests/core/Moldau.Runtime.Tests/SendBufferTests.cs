@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class SendBufferTests
 {

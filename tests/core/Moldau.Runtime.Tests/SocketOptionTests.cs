@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Options of <see cref="SocketTransport"/> as the operating system sees them.</summary>
 public sealed class SocketOptionTests

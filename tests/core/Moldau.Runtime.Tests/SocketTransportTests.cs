@@ -1,10 +1,10 @@
+using Moldau.Protocol;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class SocketTransportTests : IDisposable
 {

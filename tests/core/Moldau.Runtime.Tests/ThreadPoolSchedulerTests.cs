@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class ThreadPoolSchedulerTests
 {

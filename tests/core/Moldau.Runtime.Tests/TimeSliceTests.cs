@@ -1,7 +1,7 @@
+using Moldau.Protocol;
 using System.Globalization;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 public sealed class TimeSliceTests
 {

@@ -1,7 +1,7 @@
+using Moldau.Protocol;
 using System.Diagnostics;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Connections that share a socket thread take turns.</summary>
 public sealed class TurnTests

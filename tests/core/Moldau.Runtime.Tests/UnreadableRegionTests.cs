@@ -1,7 +1,7 @@
+using Moldau.Protocol;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>The owner of a file learns that a region of it cannot be sent, so that it can take the disk offline.</summary>
 public sealed class UnreadableRegionTests : IDisposable

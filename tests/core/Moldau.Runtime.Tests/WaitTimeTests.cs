@@ -1,7 +1,7 @@
+using Moldau.Protocol;
 using System.Diagnostics;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Protocol.Tests.Transport;
+namespace Moldau.Runtime.Tests;
 
 /// <summary>Tests how long data is said to have waited for a socket thread that was busy with another connection.</summary>
 public sealed class WaitTimeTests

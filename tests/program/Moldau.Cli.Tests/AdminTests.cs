@@ -4,7 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Processes;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Cli.Tests;
 

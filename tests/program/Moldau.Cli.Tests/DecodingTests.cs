@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Client;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web;
 using Moldau.Web.Schemas;
 using ProducerRecord = Moldau.Client.Producing.ProducerRecord;

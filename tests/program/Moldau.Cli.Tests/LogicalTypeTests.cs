@@ -11,7 +11,7 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Operations.Registries;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Schemas;
 using Moldau.Web;
 using Moldau.Web.Schemas;

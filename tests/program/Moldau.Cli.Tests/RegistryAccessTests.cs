@@ -7,7 +7,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl.OAuth;
 using Moldau.Web;
 using Moldau.Web.Schemas;

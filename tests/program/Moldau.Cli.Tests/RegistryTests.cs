@@ -10,7 +10,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web;
 using Moldau.Web.Schemas;
 

@@ -5,7 +5,7 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands.Schemas;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web;
 using Moldau.Web.Schemas;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker;
 using Moldau.Hosting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Cli.Tests;
 

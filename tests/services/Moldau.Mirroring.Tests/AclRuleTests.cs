@@ -1,6 +1,6 @@
 using Moldau.Client.Admin;
-using Moldau.Mirroring.Hosting.Following;
-using Moldau.Mirroring.Hosting.Following.Acls;
+using Moldau.Mirroring.Service.Following;
+using Moldau.Mirroring.Service.Following.Acls;
 using Moldau.Security;
 
 namespace Moldau.Mirroring.Tests;

@@ -1,4 +1,4 @@
-using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Mirroring.Service.Copying;
 
 namespace Moldau.Mirroring.Tests;
 

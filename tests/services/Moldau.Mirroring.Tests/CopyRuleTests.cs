@@ -1,4 +1,4 @@
-using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Mirroring.Service.Copying;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;

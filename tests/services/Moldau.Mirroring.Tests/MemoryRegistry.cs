@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Moldau.Mirroring.Hosting.Following.Schemas;
+using Moldau.Mirroring.Service.Following.Schemas;
 using Moldau.Registry;
 
 namespace Moldau.Mirroring.Tests;

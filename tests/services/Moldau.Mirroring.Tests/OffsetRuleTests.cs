@@ -1,5 +1,5 @@
 using Moldau.Client.Admin;
-using Moldau.Mirroring.Hosting.Following.Offsets;
+using Moldau.Mirroring.Service.Following.Offsets;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Tests;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Moldau.Mirroring.Hosting.Sources;
+using Moldau.Mirroring.Service.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;

@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Mirroring.Hosting.Following.Schemas;
+using Moldau.Mirroring.Service.Following.Schemas;
 using Moldau.Protocol;
 using Moldau.Registry;
 

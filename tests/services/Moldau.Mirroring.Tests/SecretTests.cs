@@ -1,6 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Security;
-using Moldau.Mirroring.Hosting.Sources;
+using Moldau.Mirroring.Service.Sources;
 using Moldau.Security.Sasl.Jaas;
 
 namespace Moldau.Mirroring.Tests;

@@ -9,7 +9,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Insight;
-using Moldau.Mirroring.Hosting;
+using Moldau.Mirroring.Service;
 using Moldau.Protocol;
 using Moldau.Simulation;
 using Moldau.Simulation.Tests.Mirrors;

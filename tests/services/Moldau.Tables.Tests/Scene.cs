@@ -4,7 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;

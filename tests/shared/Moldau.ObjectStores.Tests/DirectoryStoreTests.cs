@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Moldau.ObjectStores.Folders;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.ObjectStores.Tests;
 

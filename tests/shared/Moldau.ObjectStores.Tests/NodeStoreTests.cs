@@ -5,7 +5,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Testing;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Moldau.ObjectStores.Azure;
 using Moldau.ObjectStores.Hdfs;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using MsalServiceException = Microsoft.Identity.Client.MsalServiceException;
 
 namespace Moldau.ObjectStores.Tests;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Tests;
 

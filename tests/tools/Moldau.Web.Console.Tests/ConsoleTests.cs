@@ -7,7 +7,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 

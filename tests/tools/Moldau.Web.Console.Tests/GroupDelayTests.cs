@@ -4,7 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 using Moldau.Web.Pages;
 

@@ -8,7 +8,7 @@ using Moldau.Client.Producing;
 using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 using Moldau.Web.Visitors;
 

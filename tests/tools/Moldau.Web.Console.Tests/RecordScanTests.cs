@@ -7,7 +7,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 
 namespace Moldau.Web.Tests;

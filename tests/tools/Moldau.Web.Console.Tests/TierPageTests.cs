@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Cli.Fixtures.Diagnosing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using static Moldau.Cli.Fixtures.Tiering.TieredWard;
 
 namespace Moldau.Web.Tests;

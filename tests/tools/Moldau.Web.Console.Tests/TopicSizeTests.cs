@@ -6,7 +6,7 @@ using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 using Moldau.Web.Pages;
 using Moldau.Web.Visitors;

@@ -5,7 +5,7 @@ using Moldau.Client.Connections;
 using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Stock;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Load.Compare.Cells;
 

@@ -9,7 +9,7 @@ using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Protocol.Batches;
 using Moldau.Registries;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 

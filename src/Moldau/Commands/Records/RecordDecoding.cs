@@ -4,7 +4,7 @@ using Moldau.Operations.Records;
 using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Registries;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Commands.Records;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Tls;
 
 namespace Moldau.Commands.Security;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Operations;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 

@@ -7,7 +7,7 @@ using Moldau.Client.Connections;
 using Moldau.Client.Security;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Tls;
 
 namespace Moldau.Commands.Security;

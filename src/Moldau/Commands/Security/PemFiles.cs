@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Moldau.Operations;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Tls;
 
 namespace Moldau.Commands.Security;

@@ -5,7 +5,7 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Files;
 
 namespace Moldau.Commands.Security;

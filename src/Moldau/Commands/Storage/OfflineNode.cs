@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Starting;
 using Moldau.Storage.Files;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Starting.Images;
 

@@ -5,8 +5,8 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Providers;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Storage.Files;
 
 namespace Moldau.Starting.Images;

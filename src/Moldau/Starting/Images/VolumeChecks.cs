@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Moldau.Broker;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Starting.Images;
 

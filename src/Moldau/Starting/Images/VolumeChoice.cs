@@ -1,5 +1,5 @@
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Starting.Images;
 

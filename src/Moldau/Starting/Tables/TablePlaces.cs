@@ -3,7 +3,7 @@ using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Operations;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Starting.Tables;
 

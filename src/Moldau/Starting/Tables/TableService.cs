@@ -7,7 +7,7 @@ using Moldau.Commands;
 using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Registries;
 using Moldau.Tables;
 using Moldau.Web.Visitors;

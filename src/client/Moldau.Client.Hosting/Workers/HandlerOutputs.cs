@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Failures;
 using Moldau.Client.Producing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Hosting.Workers;
 

@@ -2,7 +2,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Groups;
 using Moldau.Client.Sharing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Hosting.Workers;
 

@@ -2,7 +2,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Failures;
 using Moldau.Client.Serialization;
 using Moldau.Client.Sharing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Hosting.Workers;
 

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Moldau.Client.Security;
 using Moldau.Client.Waiting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Schemas.Registry;
 

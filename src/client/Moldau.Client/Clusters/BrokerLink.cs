@@ -1,7 +1,7 @@
 using Moldau.Client.Connections;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Client.Waiting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Clusters;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Client.Connections;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Client.Waiting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Clusters;
 

@@ -1,6 +1,6 @@
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Clusters;
 

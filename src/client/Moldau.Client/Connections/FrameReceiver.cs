@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Connections;
 

@@ -4,7 +4,7 @@ using Moldau.Client.Telemetry.Pushing;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 
 namespace Moldau.Client.Connections;

@@ -4,7 +4,7 @@ using Moldau.Client.Telemetry;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.OAuth;
 

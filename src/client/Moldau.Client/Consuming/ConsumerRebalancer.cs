@@ -4,7 +4,7 @@ using Moldau.Client.Groups.Heartbeats;
 using Moldau.Client.Telemetry;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

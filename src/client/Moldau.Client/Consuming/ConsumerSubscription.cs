@@ -1,6 +1,6 @@
 using Moldau.Client.Clusters;
 using Moldau.Client.Groups;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

@@ -2,7 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Groups;
 using Moldau.Client.Transactions;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

@@ -1,7 +1,7 @@
 using Moldau.Client.Clusters;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

@@ -4,7 +4,7 @@ using Moldau.Client.Groups;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

@@ -3,7 +3,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Telemetry;
 using Moldau.Client.Telemetry.Pushing;
 using Moldau.Client.Waiting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Consuming;
 

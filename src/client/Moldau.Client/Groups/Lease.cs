@@ -1,5 +1,5 @@
 using Moldau.Client.Clusters;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Groups;
 

@@ -5,7 +5,7 @@ using Moldau.Client.Transactions;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Producing;
 

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Runtime.CompilerServices;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
+using Moldau.Runtime;
+using Moldau.Runtime.Tls;
 using Moldau.Security.Tls;
 
 namespace Moldau.Client.Security;

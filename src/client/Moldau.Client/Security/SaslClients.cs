@@ -1,5 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.Jaas;
 using Moldau.Security.Sasl.Scram;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client.Telemetry;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl.OAuth;
 
 namespace Moldau.Client.Security;

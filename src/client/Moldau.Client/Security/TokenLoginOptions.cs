@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Client.Waiting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Security;
 

@@ -6,7 +6,7 @@ using Moldau.Client.Groups.Heartbeats;
 using Moldau.Client.Telemetry;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Sharing;
 

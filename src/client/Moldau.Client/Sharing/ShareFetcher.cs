@@ -5,7 +5,7 @@ using Moldau.Client.Groups.Heartbeats;
 using Moldau.Client.Telemetry;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Sharing;
 

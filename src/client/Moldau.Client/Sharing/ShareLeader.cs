@@ -4,7 +4,7 @@ using Moldau.Client.Groups.Heartbeats;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Sharing;
 

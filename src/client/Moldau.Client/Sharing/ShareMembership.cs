@@ -2,7 +2,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Groups;
 using Moldau.Client.Groups.Heartbeats;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Sharing;
 

@@ -3,7 +3,7 @@ using Moldau.Client.Connections;
 using Moldau.Client.Producing;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Transactions;
 

@@ -1,6 +1,6 @@
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Streams.Contract;
 

@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Streams.Disk;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Contract;
 
 namespace Moldau.Streams.Instances;

@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Contract;
 
 namespace Moldau.Streams.Instances;

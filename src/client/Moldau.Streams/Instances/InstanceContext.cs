@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Serialization;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Disk;
 
 namespace Moldau.Streams.Instances;

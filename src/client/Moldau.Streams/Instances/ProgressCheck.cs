@@ -3,7 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Contract;
 
 namespace Moldau.Streams.Instances;

@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Assignment;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Disk;

@@ -2,7 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Disk;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Streams.Instances;
 

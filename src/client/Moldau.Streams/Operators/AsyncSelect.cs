@@ -1,5 +1,5 @@
 using Moldau.Client.Failures;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;

@@ -1,5 +1,5 @@
 using Moldau.Client.Failures;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Streams.Tasks;
 

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Moldau.Connect.Configuration;
 using Moldau.Security.Tls;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 using Moldau.Web;
 
 namespace Moldau.Connect.Hosting.Configuration;

@@ -4,7 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Connect.Configuration;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using ConfigException = Moldau.Connect.Configuration.ConfigException;
 
 namespace Moldau.Connect.Hosting.Configuration;

@@ -1,6 +1,6 @@
 using Moldau.Client;
 using Moldau.Connect.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Hosting.Running;
 

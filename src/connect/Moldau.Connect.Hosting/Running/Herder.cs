@@ -5,7 +5,7 @@ using Moldau.Client.Consuming;
 using Moldau.Connect.Hosting.Group;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Hosting.Running;
 

@@ -4,7 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Connect.Hosting.Group;
 using Moldau.Connect.Hosting.Storage;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Hosting.Running;
 

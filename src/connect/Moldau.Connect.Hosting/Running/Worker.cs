@@ -3,8 +3,8 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Topics;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Topics;
 
 namespace Moldau.Connect.Hosting.Running;
 

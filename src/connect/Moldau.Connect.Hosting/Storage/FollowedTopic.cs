@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Topics;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Topics;
 
 namespace Moldau.Connect.Hosting.Storage;
 

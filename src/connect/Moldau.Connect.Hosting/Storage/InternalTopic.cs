@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
-using Moldau.Services.Topics;
+using Moldau.ServiceSupport.Topics;
 
 namespace Moldau.Connect.Hosting.Storage;
 

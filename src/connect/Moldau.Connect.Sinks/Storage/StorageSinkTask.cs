@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Sinks.Storage;
 

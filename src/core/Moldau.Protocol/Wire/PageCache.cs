@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Protocol;
 
 /// <summary>
 /// Reads file bytes only if they are in the page cache (Linux's preadv2 with RWF_NOWAIT), so that a socket thread does not wait for a disk.

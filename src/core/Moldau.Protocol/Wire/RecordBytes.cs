@@ -1,4 +1,3 @@
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Protocol;
 

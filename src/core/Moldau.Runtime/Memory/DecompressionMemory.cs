@@ -1,7 +1,8 @@
+using Moldau.Protocol;
 using System.Numerics;
 using Moldau.Protocol.Compression;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Runs work that decompresses batches within <see cref="MemoryBudget.Decompression"/>.</summary>
 public static class DecompressionMemory

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Stops a node whose change of shared state is interrupted by an unexpected exception, such as a failed allocation

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Divides the heap of a node among everything that grows with the load (docs/design/requests.md#memory). Three quarters of it are for

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Represents bytes that were taken from a <see cref="MemoryShare"/>. Its owner disposes it once. The default holds none.</summary>
 public readonly struct MemoryLease : IDisposable

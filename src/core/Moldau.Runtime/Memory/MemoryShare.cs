@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Represents the part of a <see cref="MemoryBudget"/> for one kind of use. While it has room, taking and returning bytes needs no lock and

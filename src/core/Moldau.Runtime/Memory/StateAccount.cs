@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>Counts one kind of state in a <see cref="StateMemory"/>. The sizes are estimates of its owners. Thread-safe.</summary>
 public sealed class StateAccount

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport;
+namespace Moldau.Runtime;
 
 /// <summary>
 /// Counts the state that clients leave in a node, and decides whether it may grow (docs/design/requests.md#state). State cannot wait or

@@ -1,6 +1,7 @@
+using Moldau.Protocol;
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>
 /// The encrypted side of a <see cref="TlsConnection"/> as a stream. SslStream reads and writes one TLS record of 16 KiB at a time; buffers

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>
 /// Completes operations for SslStream, whose code ignores synchronization contexts. Without a context its next step runs on the thread

@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>An alert in a TLS record that is not encrypted.</summary>
 internal static class PlainAlert

@@ -1,3 +1,4 @@
+using Moldau.Protocol;
 using System.Net;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
@@ -5,7 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>
 /// A connection that is encrypted with TLS over another connection. It can be used after <see cref="AcceptAsync"/> or

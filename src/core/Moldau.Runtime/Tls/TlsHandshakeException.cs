@@ -1,4 +1,4 @@
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>The exception for a TLS handshake that has failed.</summary>
 public sealed class TlsHandshakeException : IOException

@@ -1,7 +1,8 @@
+using Moldau.Protocol;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 
-namespace Moldau.Protocol.Transport.Tls;
+namespace Moldau.Runtime.Tls;
 
 /// <summary>
 /// Encrypts segments in order with few TLS records and system calls: small pieces are copied side by side, large ones are encrypted in

@@ -8,7 +8,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Insight;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Tiering.Backups;
 

@@ -8,7 +8,7 @@ using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;

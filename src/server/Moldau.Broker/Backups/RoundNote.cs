@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;

@@ -4,7 +4,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;

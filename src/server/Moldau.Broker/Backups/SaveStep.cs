@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Extracts;

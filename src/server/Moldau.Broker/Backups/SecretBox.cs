@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Backups;
 

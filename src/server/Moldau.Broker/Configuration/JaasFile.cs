@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Broker.Configuration;
 

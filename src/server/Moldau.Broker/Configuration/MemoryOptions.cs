@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Configuration;
 

@@ -1,7 +1,7 @@
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Configuration;
 

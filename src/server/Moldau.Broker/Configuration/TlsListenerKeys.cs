@@ -1,6 +1,6 @@
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Tls;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Broker.Configuration;
 

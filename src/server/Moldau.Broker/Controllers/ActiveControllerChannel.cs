@@ -6,7 +6,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Controllers;

@@ -5,7 +5,7 @@ using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Controllers;

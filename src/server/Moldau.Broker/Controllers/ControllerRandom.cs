@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Controllers;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Controllers;
 

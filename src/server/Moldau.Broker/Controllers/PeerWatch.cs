@@ -7,7 +7,7 @@ using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 
 namespace Moldau.Broker.Controllers;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node;
 

@@ -21,7 +21,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Storage.Files;
 

@@ -6,7 +6,7 @@ using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Files;

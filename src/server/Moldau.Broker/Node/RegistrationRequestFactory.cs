@@ -28,7 +28,7 @@ internal sealed class RegistrationRequestFactory(
 
     private static IEnumerable<KeyValuePair<string, LevelRange>> Features =>
         FeatureCatalog.Supported.Append(
-            KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithHistories))
+            KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithPolicies))
         );
 
     private IEnumerable<KeyValuePair<string, LevelRange>> Demotion =>

@@ -1,10 +1,10 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Tls;
-using Moldau.Services;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Broker.Node;
 

@@ -1,7 +1,7 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage.Scheduling;
 

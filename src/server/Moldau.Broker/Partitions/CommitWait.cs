@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 
 namespace Moldau.Broker.Partitions;

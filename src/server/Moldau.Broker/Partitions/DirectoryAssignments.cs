@@ -3,7 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Peers;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Partitions;
 

@@ -1,7 +1,7 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Partitions;

@@ -3,7 +3,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Directories;

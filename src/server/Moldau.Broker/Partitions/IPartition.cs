@@ -1,6 +1,6 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage;
 

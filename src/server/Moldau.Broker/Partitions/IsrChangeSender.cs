@@ -5,7 +5,7 @@ using Moldau.Broker.Peers;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 
 namespace Moldau.Broker.Partitions;

@@ -4,7 +4,7 @@ using Moldau.Insight;
 using Moldau.Metadata.Demoting;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Partitions;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Storage.Files;

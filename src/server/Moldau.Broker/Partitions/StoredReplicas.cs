@@ -2,7 +2,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Recovery;

@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Client.Security;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Peers;
 

@@ -1,7 +1,7 @@
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Publishing;
 

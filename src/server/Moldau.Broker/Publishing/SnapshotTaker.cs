@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 
 namespace Moldau.Broker.Publishing;

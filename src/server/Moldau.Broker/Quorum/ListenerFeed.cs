@@ -1,6 +1,6 @@
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage.Files;
 

@@ -8,7 +8,7 @@ using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;

@@ -2,7 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Quotas;
 
 namespace Moldau.Broker.Quotas;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Quotas;
 
 namespace Moldau.Broker.Quotas;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Recovery;
 

@@ -3,7 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Recovery;

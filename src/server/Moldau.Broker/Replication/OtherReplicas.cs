@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;

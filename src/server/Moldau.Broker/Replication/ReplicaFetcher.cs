@@ -5,7 +5,7 @@ using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;

@@ -3,7 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;

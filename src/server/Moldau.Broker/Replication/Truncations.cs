@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Authorization;
 
 namespace Moldau.Broker.Requests;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Scheduling;
 
@@ -12,7 +12,7 @@ internal sealed class DirectoryThreads(IScheduler scheduler)
     /// <summary>
     /// Maximum number of threads of a log directory that an API uses at the same time. Its further requests wait. The threads for flushes
     /// of the directory are not among them, and the sum for all APIs is below
-    /// <see cref="Protocol.Transport.TransportLimits.DeviceThreads"/>.
+    /// <see cref="Runtime.TransportLimits.DeviceThreads"/>.
     /// </summary>
     private const int RequestThreadsPerDirectory = 8;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Scheduling;
 

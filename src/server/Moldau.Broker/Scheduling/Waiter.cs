@@ -1,5 +1,5 @@
 using System.Threading.Tasks.Sources;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Scheduling;
 

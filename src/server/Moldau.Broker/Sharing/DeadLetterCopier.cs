@@ -1,5 +1,5 @@
 using Moldau.Coordinators.Sharing.State;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Sharing;
 

@@ -2,7 +2,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Sharing;

@@ -4,7 +4,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Coordinators.Sharing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 
 namespace Moldau.Broker.Sharing;

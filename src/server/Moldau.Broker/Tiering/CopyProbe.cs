@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering;

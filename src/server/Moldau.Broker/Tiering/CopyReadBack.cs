@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;

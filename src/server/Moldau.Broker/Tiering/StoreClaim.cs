@@ -1,7 +1,7 @@
 using System.Text;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tiering;
 

@@ -8,7 +8,7 @@ using Moldau.Broker.Tiering.Objects;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering;

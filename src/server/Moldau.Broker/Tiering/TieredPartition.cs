@@ -1,7 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Insight;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;

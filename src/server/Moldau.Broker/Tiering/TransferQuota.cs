@@ -1,6 +1,6 @@
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Tiering.Monitoring;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tiering;
 

@@ -6,7 +6,7 @@ using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Hosting.Services;
 

@@ -81,6 +81,12 @@ public static class FeatureCatalog
     public const short MoldauWithHistories = 5;
 
     /// <summary>
+    /// The level of <see cref="MoldauVersion"/> that this node announces. Its controllers enforce topic policies, its brokers validate
+    /// schemas, and its share coordinators merge finished ranges.
+    /// </summary>
+    public const short MoldauWithPolicies = 6;
+
+    /// <summary>
     /// Marks the nodes that take part in fast failover, like <see cref="MoldauVersion"/>. Such a controller asks the voters before it
     /// confirms a leadership. Such a broker relies on that, sends frequent heartbeats, and may be fenced before its session ends.
     /// </summary>

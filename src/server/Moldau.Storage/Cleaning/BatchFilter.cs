@@ -1,6 +1,6 @@
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;

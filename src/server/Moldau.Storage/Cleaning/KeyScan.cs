@@ -1,6 +1,6 @@
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;

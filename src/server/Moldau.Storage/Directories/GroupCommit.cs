@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Scheduling;

@@ -5,7 +5,7 @@ namespace Moldau.Storage.Files;
 /// <summary>
 /// Represents the disk as the log needs it: small, so that a simulated disk with power cuts can replace it. Reads and writes are
 /// synchronous, since they reach the page cache only. A flush waits for the device: callers that must not block run it through
-/// <see cref="Moldau.Protocol.Transport.IScheduler.RunBlocking"/>. Every failure is an <see cref="IOException"/>; a
+/// <see cref="Moldau.Runtime.IScheduler.RunBlocking"/>. Every failure is an <see cref="IOException"/>; a
 /// <see cref="DiskException"/> tells its kind. Durability is that of Linux: file content survives a power cut after
 /// <see cref="IFile.Flush"/>, and the creation, rename or deletion of a name after <see cref="FlushDirectory"/> of its folder.
 /// </summary>

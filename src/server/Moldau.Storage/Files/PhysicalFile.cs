@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Storage.Files;
 
@@ -15,7 +15,7 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
 
     public long Length => DiskErrors.Translate(path, () => RandomAccess.GetLength(handle));
 
-    public bool TellsCached => tellsCached ??= Protocol.Transport.DiskReads.TellsCached(handle);
+    public bool TellsCached => tellsCached ??= Runtime.DiskReads.TellsCached(handle);
 
     public int Read(long position, Span<byte> target)
     {

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Storage.Files;
 

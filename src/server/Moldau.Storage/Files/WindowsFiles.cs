@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Storage.Files;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Storage.Producers;
 

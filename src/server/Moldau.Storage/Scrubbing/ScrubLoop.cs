@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Scheduling;
 

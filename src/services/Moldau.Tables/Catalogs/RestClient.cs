@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl.OAuth;
 
 namespace Moldau.Tables.Catalogs;

@@ -6,7 +6,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Services.Topics;
+using Moldau.ServiceSupport.Topics;
 
 namespace Moldau.Tables.Definitions;
 

@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Working;
 

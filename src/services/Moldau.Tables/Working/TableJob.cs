@@ -2,7 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Writing;

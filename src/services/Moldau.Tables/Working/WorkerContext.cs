@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Places;

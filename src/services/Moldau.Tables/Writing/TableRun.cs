@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Schemas;
 using Moldau.Tables.Definitions;
 using Moldau.Tables.Iceberg;

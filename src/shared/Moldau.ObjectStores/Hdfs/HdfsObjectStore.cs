@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Moldau.ObjectStores.Folders;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.ObjectStores.Hdfs;
 

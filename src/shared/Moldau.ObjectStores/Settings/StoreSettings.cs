@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.ObjectStores.Hdfs;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.ObjectStores;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Serving;
 

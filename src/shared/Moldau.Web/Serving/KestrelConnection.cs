@@ -3,9 +3,9 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Moldau.Http;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.Runtime.Tls;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Web.Serving;
 

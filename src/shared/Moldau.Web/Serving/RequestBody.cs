@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Serving;
 

@@ -1,5 +1,5 @@
 using Moldau.Client;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Visitors;
 

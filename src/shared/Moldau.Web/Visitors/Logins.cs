@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Http;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Visitors;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Simulation.Network;
 

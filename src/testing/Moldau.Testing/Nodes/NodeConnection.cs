@@ -1,6 +1,6 @@
 using System.Net;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Testing.Nodes;
 

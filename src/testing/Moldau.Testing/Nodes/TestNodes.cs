@@ -6,7 +6,7 @@ using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Storage.Files;
 using Moldau.Testing.Disks;

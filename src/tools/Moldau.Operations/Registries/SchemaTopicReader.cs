@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Operations.Registries;
 

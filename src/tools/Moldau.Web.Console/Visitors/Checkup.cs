@@ -2,7 +2,7 @@ using Moldau.Client;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Diagnosing.Observing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Visitors;
 

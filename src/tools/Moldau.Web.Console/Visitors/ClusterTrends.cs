@@ -8,7 +8,7 @@ using Moldau.Operations.Clusters;
 using Moldau.Operations.Groups;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Visitors;
 

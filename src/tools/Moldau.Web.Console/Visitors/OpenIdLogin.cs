@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Moldau.Hosting.Services.Web;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Web.Visitors;
 

@@ -5,7 +5,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Producing;
 using Moldau.Operations;
 using Moldau.Operations.Tables;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web.Records;
 using Moldau.Web.Schemas;
 

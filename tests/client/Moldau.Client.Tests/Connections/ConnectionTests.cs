@@ -2,7 +2,7 @@ using Moldau.Client.Connections;
 using Moldau.Client.Tests.Scripted;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Connections;

@@ -1,7 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Tests.Scripted;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Connections;

@@ -3,7 +3,7 @@ using Moldau.Client.Security;
 using Moldau.Client.Tests.Scripted;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Connections;

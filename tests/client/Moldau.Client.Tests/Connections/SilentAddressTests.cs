@@ -1,7 +1,7 @@
 using System.Net;
 using Moldau.Client.Tests.Scripted;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Connections;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Testing;
 

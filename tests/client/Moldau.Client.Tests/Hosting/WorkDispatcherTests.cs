@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Tests.Hosting;
 

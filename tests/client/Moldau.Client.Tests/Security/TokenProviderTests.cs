@@ -1,7 +1,7 @@
 using Moldau.Client.Security;
 using Moldau.Client.Tests.Simulated;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Security;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Client.Tests.Sequences;

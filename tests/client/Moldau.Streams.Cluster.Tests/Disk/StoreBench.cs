@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Disk;

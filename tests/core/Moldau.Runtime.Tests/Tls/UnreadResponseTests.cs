@@ -1,10 +1,10 @@
+using Moldau.Protocol;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Moldau.Fixtures.Certificates;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
+using Moldau.Runtime.Tls;
 
-namespace Moldau.Protocol.Tests.Transport.Tls;
+namespace Moldau.Runtime.Tests.Tls;
 
 public sealed class UnreadResponseTests
 {

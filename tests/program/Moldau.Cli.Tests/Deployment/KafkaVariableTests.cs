@@ -2,7 +2,7 @@ using System.Text;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 using Moldau.Starting;
 using Moldau.Starting.Images;
 using Moldau.Storage.Files;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Cli.Fixtures.Http;
 using Moldau.Http;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Web;
 using Moldau.Web.Serving;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Files;
 
 namespace Moldau.Cli.Tests.Insight;

@@ -12,7 +12,7 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Cli.Tests.Permissions;
 

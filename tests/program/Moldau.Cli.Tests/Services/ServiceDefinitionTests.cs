@@ -10,7 +10,7 @@ using Moldau.Mirroring;
 using Moldau.Operations.Clusters;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Starting;
 using Moldau.Storage.Files;
 using Moldau.Testing;
@@ -182,7 +182,7 @@ public sealed class ServiceDefinitionTests
             Assert.DoesNotContain("Moldau.Mirroring", Mapped(), StringComparison.Ordinal);
 
             Assert.Empty(await new MirrorAdmin(client).ListAsync(Cancellation));
-            Assert.Contains("Moldau.Mirroring.Hosting.dll", Mapped(), StringComparison.Ordinal);
+            Assert.Contains("Moldau.Mirroring.Service.dll", Mapped(), StringComparison.Ordinal);
 
             string Mapped() => string.Join(' ', LoadedAssemblies.Of(node.ProcessId));
         }

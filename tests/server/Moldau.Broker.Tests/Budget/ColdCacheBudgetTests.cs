@@ -4,7 +4,7 @@ using Moldau.Broker.Tests.Tiering.Objects;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Budget;
 

@@ -6,7 +6,7 @@ using Moldau.Broker.Tests.Quotas;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Budget;
 

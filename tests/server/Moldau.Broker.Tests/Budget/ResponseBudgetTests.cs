@@ -1,6 +1,6 @@
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Budget;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using static Moldau.Broker.Tests.Budget.StateRequests;
 
 namespace Moldau.Broker.Tests.Budget;

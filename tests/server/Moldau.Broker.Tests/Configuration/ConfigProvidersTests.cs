@@ -1,6 +1,6 @@
 using System.Text;
 using Moldau.Metadata.Configuration;
-using Moldau.Services.Providers;
+using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Broker.Tests.Configuration;
 

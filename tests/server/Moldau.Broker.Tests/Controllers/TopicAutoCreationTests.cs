@@ -5,7 +5,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Security.Authorization;
 using Moldau.Simulation;

@@ -6,7 +6,7 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 using Moldau.Storage.Files;

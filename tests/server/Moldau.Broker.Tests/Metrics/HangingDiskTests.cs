@@ -5,7 +5,7 @@ using Moldau.Broker.Node;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Tests.Scheduling;
 using Moldau.Hosting;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Metrics;

@@ -7,7 +7,7 @@ using Moldau.Hosting;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Node;

@@ -3,7 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Tiers;

@@ -3,7 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 

@@ -4,7 +4,7 @@ using Moldau.Broker.Tests.Controllers;
 using Moldau.Broker.Tests.Directories;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Tests.Partitions;

@@ -5,7 +5,7 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 

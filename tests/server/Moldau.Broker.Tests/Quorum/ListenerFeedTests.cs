@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Simulation;
 using Moldau.Storage;

@@ -4,7 +4,7 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Files;

@@ -8,7 +8,7 @@ using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Simulation;
 using Moldau.Storage;

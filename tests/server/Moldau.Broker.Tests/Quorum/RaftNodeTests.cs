@@ -3,7 +3,7 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Security.Sasl.Scram;
 using Moldau.Simulation;

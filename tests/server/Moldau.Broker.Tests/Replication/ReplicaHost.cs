@@ -13,7 +13,7 @@ using Moldau.Broker.Tests.Controllers;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Storage;
 

@@ -15,7 +15,7 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Requests;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Requests;
 

@@ -8,7 +8,7 @@ using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Requests;
 

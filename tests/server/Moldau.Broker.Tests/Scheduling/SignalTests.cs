@@ -1,5 +1,5 @@
 using Moldau.Broker.Quorum;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Scheduling;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Scheduling;
 

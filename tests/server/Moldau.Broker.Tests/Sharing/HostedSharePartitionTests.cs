@@ -6,7 +6,7 @@ using Moldau.Broker.Sharing;
 using Moldau.Broker.Tests.Node;
 using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Sharing;
 

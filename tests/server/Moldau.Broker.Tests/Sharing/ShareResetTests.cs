@@ -167,7 +167,7 @@ public sealed class ShareResetTests
     /// <summary>Represents a group with a topic of the same name.</summary>
     private sealed record Group(string Id, Uuid Topic, RawClient Leader, RawClient Coordinator, ClusterWorld World, int LeaderId)
     {
-        public Protocol.Transport.IScheduler Scheduler => World.World.Driver.Scheduler;
+        public Moldau.Runtime.IScheduler Scheduler => World.World.Driver.Scheduler;
 
         public static async Task<Group> CreateAsync(ClusterWorld world, int leader)
         {

@@ -3,7 +3,7 @@ using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Sharing;
 

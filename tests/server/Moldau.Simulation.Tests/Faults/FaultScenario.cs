@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;

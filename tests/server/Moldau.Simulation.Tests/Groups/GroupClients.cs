@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Tests.Groups.Watching;
 
 namespace Moldau.Simulation.Tests.Groups;

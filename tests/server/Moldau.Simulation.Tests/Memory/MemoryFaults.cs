@@ -1,5 +1,5 @@
 using Moldau.Broker;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Memory;

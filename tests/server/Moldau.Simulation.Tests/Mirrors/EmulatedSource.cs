@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Tests.Lies;
 using Record = Moldau.Protocol.Batches.Record;
 

@@ -1,7 +1,7 @@
 using Moldau.Broker;
 using Moldau.Client;
 using Moldau.Mirroring;
-using Moldau.Mirroring.Hosting;
+using Moldau.Mirroring.Service;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Nodes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Network;

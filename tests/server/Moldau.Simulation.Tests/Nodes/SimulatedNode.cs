@@ -3,7 +3,7 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 

@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Waiting;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Simulation.Tests.Registries;
 

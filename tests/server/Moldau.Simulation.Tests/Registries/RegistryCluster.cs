@@ -4,7 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 using Moldau.Simulation.Tests.Clusters;
 
 namespace Moldau.Simulation.Tests.Registries;

@@ -1,5 +1,5 @@
 using Moldau.Broker.Partitions;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
-using Moldau.Services.Topics;
+using Moldau.Registry.Store;
+using Moldau.ServiceSupport.Topics;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Registries;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Simulation.Tests.Registries;
 

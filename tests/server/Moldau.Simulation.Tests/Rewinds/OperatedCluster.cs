@@ -7,7 +7,7 @@ using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Lies;

@@ -4,7 +4,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Fuzz.Targets;

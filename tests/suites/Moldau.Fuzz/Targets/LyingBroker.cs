@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Fuzz.Inputs;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Fuzz.Targets;

@@ -3,7 +3,7 @@ using Moldau.Broker;
 using Moldau.Fuzz.Inputs;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Fuzz.Targets;

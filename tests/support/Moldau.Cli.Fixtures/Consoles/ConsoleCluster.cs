@@ -4,7 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Testing;
 using Moldau.Web;
 using Moldau.Web.Schemas;

@@ -7,7 +7,7 @@ using Moldau.Hosting;
 using Moldau.Hosting.Services;
 using Moldau.Processes;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Starting;
 

@@ -7,7 +7,7 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Moving;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Commands.Clusters.Moving;
 

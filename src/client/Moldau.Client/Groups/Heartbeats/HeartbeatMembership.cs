@@ -2,7 +2,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Groups.Standby;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Groups.Heartbeats;
 

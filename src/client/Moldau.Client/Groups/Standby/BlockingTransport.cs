@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Client.Groups.Standby;
 

@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 

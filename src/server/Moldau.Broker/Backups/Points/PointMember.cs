@@ -1,7 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Epochs;
 
 namespace Moldau.Broker.Backups.Points;

@@ -4,7 +4,7 @@ using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups.Points;

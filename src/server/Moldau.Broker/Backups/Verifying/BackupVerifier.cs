@@ -2,7 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
 using Moldau.Insight;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 

@@ -3,7 +3,7 @@ using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Groups;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Groups;
 

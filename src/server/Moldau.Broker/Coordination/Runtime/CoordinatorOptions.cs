@@ -3,7 +3,7 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Insight;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Runtime;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

@@ -1,7 +1,7 @@
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Coordination.Runtime;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

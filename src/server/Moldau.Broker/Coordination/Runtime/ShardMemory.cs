@@ -1,6 +1,6 @@
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

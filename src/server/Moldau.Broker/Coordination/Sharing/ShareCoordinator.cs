@@ -3,7 +3,7 @@ using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Sharing.State;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Sharing;
 

@@ -6,7 +6,7 @@ using Moldau.Coordinators.Groups.Share;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Sharing;
 

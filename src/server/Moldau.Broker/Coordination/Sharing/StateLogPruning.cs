@@ -5,7 +5,7 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Sharing;
 

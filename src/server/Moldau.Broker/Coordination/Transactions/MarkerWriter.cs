@@ -7,7 +7,7 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage;
 

@@ -7,7 +7,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Transactions;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Transactions;
 

@@ -6,7 +6,7 @@ using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Coordination.Transactions;
 

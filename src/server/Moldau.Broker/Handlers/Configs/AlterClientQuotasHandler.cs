@@ -4,7 +4,7 @@ using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Quotas;
 
 namespace Moldau.Broker.Handlers;

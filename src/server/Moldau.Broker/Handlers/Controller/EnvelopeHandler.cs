@@ -5,7 +5,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;

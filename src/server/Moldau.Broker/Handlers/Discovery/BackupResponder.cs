@@ -3,7 +3,7 @@ using Moldau.Broker.Recovery.Refills;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Handlers;
 

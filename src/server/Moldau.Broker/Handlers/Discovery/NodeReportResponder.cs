@@ -3,7 +3,7 @@ using Moldau.Broker.Requests;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;

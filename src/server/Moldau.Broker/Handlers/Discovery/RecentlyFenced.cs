@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Handlers;
 

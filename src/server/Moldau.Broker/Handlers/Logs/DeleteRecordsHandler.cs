@@ -4,7 +4,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;

@@ -5,7 +5,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Security;
 using Moldau.Storage;

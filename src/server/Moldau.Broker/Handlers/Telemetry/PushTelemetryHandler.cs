@@ -5,7 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 
 namespace Moldau.Broker.Handlers;

@@ -4,7 +4,7 @@ using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Handlers;
 

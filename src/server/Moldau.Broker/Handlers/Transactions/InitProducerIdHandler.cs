@@ -3,7 +3,7 @@ using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;

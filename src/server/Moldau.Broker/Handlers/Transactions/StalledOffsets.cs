@@ -3,7 +3,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Handlers;
 

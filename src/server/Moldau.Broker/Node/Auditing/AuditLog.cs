@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Quotas;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Security.Authorization;
 

@@ -8,7 +8,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Node.Auditing;

@@ -6,7 +6,7 @@ using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Node.Inheriting;

@@ -2,7 +2,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Monitoring;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;

@@ -7,7 +7,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using static Moldau.Broker.Metrics.MetricFamily;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;

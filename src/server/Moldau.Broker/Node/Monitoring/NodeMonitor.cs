@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Monitoring;
 

@@ -3,7 +3,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Monitoring;

@@ -7,7 +7,7 @@ using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using ServiceTopics = Moldau.Client.Admin.ServiceTopics;
 

@@ -1,5 +1,5 @@
 using Moldau.Insight;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Inspection;
 

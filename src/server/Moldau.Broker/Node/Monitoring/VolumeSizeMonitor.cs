@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Monitoring;

@@ -1,5 +1,5 @@
 using Moldau.Broker.Node.Auditing;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Parts;
 

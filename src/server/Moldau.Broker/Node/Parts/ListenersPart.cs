@@ -6,8 +6,8 @@ using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Broker.Node.Parts;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Node.Monitoring.Lag;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Parts;
 

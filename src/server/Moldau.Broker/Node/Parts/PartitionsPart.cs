@@ -6,7 +6,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Parts;
 

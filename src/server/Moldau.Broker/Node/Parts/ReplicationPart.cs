@@ -4,7 +4,7 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Replication;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Parts;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Moldau.Encodings;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl.Scram;
 
 namespace Moldau.Broker.Quorum.Formatting;

@@ -2,7 +2,7 @@ using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;

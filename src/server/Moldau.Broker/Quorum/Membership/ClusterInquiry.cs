@@ -5,7 +5,7 @@ using Moldau.Client.Connections;
 using Moldau.Client.Security;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 

@@ -3,7 +3,7 @@ using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Raft;
 using Moldau.Storage;
 

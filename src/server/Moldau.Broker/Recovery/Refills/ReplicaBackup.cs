@@ -6,7 +6,7 @@ using Moldau.Broker.Replication;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Tiering.Backups;

@@ -7,7 +7,7 @@ using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Extracts;

@@ -2,7 +2,7 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Insight;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Extracts;
 using Moldau.Storage.Integrity;
 using Moldau.Tiering;

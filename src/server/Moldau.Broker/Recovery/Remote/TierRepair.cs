@@ -1,7 +1,7 @@
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tiering;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Recovery.Remote;

@@ -1,6 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Sources;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;

@@ -1,6 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Metadata;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 

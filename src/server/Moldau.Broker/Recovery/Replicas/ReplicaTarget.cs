@@ -2,7 +2,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;

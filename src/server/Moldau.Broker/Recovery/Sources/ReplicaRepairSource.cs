@@ -3,7 +3,7 @@ using Moldau.Broker.Replication;
 using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 
 namespace Moldau.Broker.Recovery.Sources;

@@ -4,7 +4,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Repairs;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;

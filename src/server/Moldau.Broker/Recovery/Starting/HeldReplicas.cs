@@ -2,7 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication.Holding;
 using Moldau.Replication.Registering;
 using Moldau.Storage;

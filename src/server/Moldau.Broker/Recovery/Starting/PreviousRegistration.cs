@@ -2,7 +2,7 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 

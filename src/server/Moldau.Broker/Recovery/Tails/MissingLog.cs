@@ -3,7 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication.Opening;
 using Moldau.Replication.Tails;
 using Moldau.Storage;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;

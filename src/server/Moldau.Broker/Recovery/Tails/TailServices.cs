@@ -4,7 +4,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
 

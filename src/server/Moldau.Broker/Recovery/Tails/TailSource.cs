@@ -1,7 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Client;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Recovery.Tails;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Replication;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Replication;
 using Moldau.Replication.Tails;
 using Moldau.Storage;

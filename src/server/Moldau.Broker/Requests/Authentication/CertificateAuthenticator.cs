@@ -1,9 +1,9 @@
 using Moldau.Broker.Requests.Connections;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
+using Moldau.Runtime;
+using Moldau.Runtime.Tls;
 using Moldau.Security;
 using Moldau.Security.Tls;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Broker.Requests.Authentication;
 

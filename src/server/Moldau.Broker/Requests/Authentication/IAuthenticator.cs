@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Requests.Authentication;

@@ -1,5 +1,5 @@
 using Moldau.Broker.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 
 namespace Moldau.Broker.Requests.Authentication;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Security.Sasl;
 

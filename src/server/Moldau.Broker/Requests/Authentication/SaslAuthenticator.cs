@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication.Kerberos;
 using Moldau.Broker.Requests.Authentication.OAuth;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.OAuth;
 using Moldau.Security.Sasl.Scram;

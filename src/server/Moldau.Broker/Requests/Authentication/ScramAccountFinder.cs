@@ -1,6 +1,6 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.Scram;
 

@@ -6,7 +6,7 @@ using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Requests.Connections;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Connections;
 

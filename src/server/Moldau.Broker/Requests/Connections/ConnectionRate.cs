@@ -1,4 +1,4 @@
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security.Quotas;
 
 namespace Moldau.Broker.Requests.Connections;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Connections;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Connections;
 

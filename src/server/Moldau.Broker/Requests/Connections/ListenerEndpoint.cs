@@ -1,5 +1,5 @@
 using Moldau.Broker.Requests.Authentication;
-using Moldau.Services.Tls;
+using Moldau.ServiceSupport.Tls;
 
 namespace Moldau.Broker.Requests.Connections;
 

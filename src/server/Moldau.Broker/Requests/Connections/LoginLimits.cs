@@ -1,6 +1,6 @@
 using System.Net;
 using Moldau.Broker.Requests.Authentication;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Connections;
 

@@ -2,8 +2,8 @@ using System.Net;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Insight;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
+using Moldau.Runtime;
+using Moldau.Runtime.Tls;
 
 namespace Moldau.Broker.Requests.Connections;
 

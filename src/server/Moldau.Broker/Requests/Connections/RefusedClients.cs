@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Connections;
 

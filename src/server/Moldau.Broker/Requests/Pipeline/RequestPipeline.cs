@@ -1,7 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Pipeline;
 

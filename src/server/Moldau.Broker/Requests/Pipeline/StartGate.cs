@@ -1,7 +1,7 @@
 using Moldau.Broker.Replication;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Pipeline;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tiering.Cache;
 

@@ -1,5 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Segments;
 using Moldau.Tiering;

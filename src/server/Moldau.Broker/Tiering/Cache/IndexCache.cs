@@ -1,5 +1,5 @@
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;

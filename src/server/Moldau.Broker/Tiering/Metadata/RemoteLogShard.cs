@@ -4,7 +4,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 using Moldau.Tiering.Records;
 

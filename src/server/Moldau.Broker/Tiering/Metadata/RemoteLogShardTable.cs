@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Peers;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering.Metadata;

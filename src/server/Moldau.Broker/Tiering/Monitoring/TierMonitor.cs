@@ -1,7 +1,7 @@
 using Moldau.Broker.Insight;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tiering.Monitoring;
 

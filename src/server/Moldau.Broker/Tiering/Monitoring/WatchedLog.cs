@@ -1,6 +1,6 @@
 using Moldau.Insight;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;

@@ -3,7 +3,7 @@ using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Tiering.Objects;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 

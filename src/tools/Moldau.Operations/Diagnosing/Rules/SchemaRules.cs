@@ -1,6 +1,6 @@
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Registry;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 

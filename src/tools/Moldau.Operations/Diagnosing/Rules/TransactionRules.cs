@@ -2,7 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Operations.Alerts;
 using Moldau.Operations.Diagnosing.Observing;
-using Moldau.Registry.Hosting;
+using Moldau.Registry.Store;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 

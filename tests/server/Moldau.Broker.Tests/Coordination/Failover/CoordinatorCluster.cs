@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Groups;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Coordination.Failover;

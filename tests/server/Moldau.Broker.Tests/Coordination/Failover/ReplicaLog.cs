@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Coordination.Failover;
 

@@ -1,5 +1,5 @@
 using Moldau.Broker.Coordination.Runtime;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Coordination.Runtime;

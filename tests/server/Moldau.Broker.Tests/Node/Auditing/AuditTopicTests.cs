@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Controllers;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Node.Auditing;
 

@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Moldau.Fixtures.Certificates;
-using Moldau.Protocol.Transport;
-using Moldau.Protocol.Transport.Tls;
+using Moldau.Runtime;
+using Moldau.Runtime.Tls;
 using Moldau.Security.Tls;
 
 namespace Moldau.Broker.Tests.Node.Tls;

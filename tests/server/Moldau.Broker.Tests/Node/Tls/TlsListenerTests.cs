@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Client.Security;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Tests.Node.Tls;
 

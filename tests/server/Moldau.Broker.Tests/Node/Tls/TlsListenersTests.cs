@@ -11,8 +11,8 @@ using Moldau.Fixtures.Certificates;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Tls;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Node.Tls;

@@ -10,8 +10,8 @@ using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
-using Moldau.Services.Tls;
+using Moldau.Runtime;
+using Moldau.ServiceSupport.Tls;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Node.Tls;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Broker.Tests.Requests.Pipeline;

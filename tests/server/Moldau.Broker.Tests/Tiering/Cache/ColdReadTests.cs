@@ -1,7 +1,7 @@
 using Moldau.Broker.Tests.Tiering.Objects;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.ObjectStores;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Files;

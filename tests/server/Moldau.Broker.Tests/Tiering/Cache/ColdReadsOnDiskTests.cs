@@ -3,7 +3,7 @@ using Moldau.Broker.Tests.Tiering.Objects;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Storage.Files;
 

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Simulation.Tests.Groups.Watching;
 

@@ -5,7 +5,7 @@ using Moldau.Client.Admin;
 using Moldau.Coordinators.Groups;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Monitoring.Lag;

@@ -4,7 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Node.Monitoring.Lag;
 

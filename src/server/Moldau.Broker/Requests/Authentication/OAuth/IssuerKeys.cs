@@ -1,7 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Requests.Authentication.OAuth;
 
