@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Benchmarks.Storage;
 

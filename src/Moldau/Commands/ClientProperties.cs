@@ -3,7 +3,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Sharing;
 using Moldau.Commands.Connectors;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Registries;

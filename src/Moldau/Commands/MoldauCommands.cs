@@ -22,7 +22,6 @@ using Moldau.Commands.Stores;
 using Moldau.Commands.Tables;
 using Moldau.Commands.Topics;
 using Moldau.Commands.Transactions;
-using Moldau.Metadata.Configuration;
 using Moldau.Output;
 using Moldau.Protocol;
 

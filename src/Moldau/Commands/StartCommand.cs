@@ -6,10 +6,10 @@ using Moldau.Commands.Storage;
 using Moldau.Hosting;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Runtime.Files;
 using Moldau.ServiceSupport.Providers;
 using Moldau.Starting;
 using Moldau.Starting.Images;
-using Moldau.Storage.Files;
 
 namespace Moldau.Commands;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Client;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Output;
 using Moldau.Protocol;

@@ -1,7 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 
 namespace Moldau.Registries;

@@ -34,7 +34,7 @@ internal sealed record DevSettings(int Nodes, string? DataDirectory, string List
 
     /// <summary>Creates the folders of the nodes and returns their configurations.</summary>
     /// <exception cref="UsageException">An option is invalid, or the directory has the data of another number of nodes.</exception>
-    /// <exception cref="Metadata.Configuration.ConfigException">A key is invalid.</exception>
+    /// <exception cref="Moldau.Configuration.ConfigException">A key is invalid.</exception>
     public IReadOnlyList<NodeConfiguration> Load()
     {
         if (Nodes is < 1 or > NodesMax)

@@ -1,5 +1,6 @@
 using Moldau.Broker.Node;
 using Moldau.Client;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;

@@ -2,6 +2,7 @@ using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Quorum;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 

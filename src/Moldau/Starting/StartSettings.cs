@@ -1,12 +1,13 @@
 using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Configuration;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
+using Moldau.Runtime.Files;
 using Moldau.ServiceSupport.Providers;
 using Moldau.Starting.Images;
 using Moldau.Starting.Tables;
-using Moldau.Storage.Files;
 
 namespace Moldau.Starting;
 

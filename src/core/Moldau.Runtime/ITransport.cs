@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Net;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

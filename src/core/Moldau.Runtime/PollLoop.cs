@@ -1,8 +1,8 @@
-using Moldau.Protocol;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

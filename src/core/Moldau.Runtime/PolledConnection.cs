@@ -1,6 +1,6 @@
-using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

@@ -1,7 +1,7 @@
-using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

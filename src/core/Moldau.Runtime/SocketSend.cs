@@ -1,7 +1,7 @@
-using Moldau.Protocol;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

@@ -1,6 +1,6 @@
-using Moldau.Protocol;
 using System.Net;
 using System.Net.Sockets;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Collections.Concurrent;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 

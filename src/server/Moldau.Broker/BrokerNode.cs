@@ -12,6 +12,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker;

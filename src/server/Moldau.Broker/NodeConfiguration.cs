@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ServiceSupport.Providers;
 
@@ -171,7 +172,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         foreach ((string name, string text) in given.OrderBy(static pair => pair.Key, StringComparer.Ordinal).ToArray())
         {
             if (!complaints.Concern(name) && catalog.TryGet(name, out ConfigKey? key))
-                complaints.CheckValue(key, text);
+                complaints.CheckValue(() => key.Check(text));
             if (complaints.Concern(name))
                 given.Remove(name);
         }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Storage;
 

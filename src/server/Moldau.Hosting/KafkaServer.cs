@@ -1,8 +1,8 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
-using Moldau.Metadata.Configuration;
 using Moldau.ServiceSupport.Providers;
 using Moldau.Storage;
 

@@ -5,7 +5,7 @@ using Moldau.Broker.Recovery.Refills;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Hosting;
 

@@ -6,10 +6,10 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;

@@ -8,7 +8,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Restore;

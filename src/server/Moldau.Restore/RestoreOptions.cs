@@ -1,7 +1,7 @@
 using Moldau.Broker;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Restore;
 

@@ -1,3 +1,5 @@
+using Moldau.Runtime.Files;
+
 namespace Moldau.Storage;
 
 /// <summary>Defines the bounds of queues, caches, buffers and loops.</summary>
@@ -23,8 +25,8 @@ internal static class Limits
     /// </summary>
     public const int EarlyFlushLogsMax = 4096;
 
-    /// <summary>The most that cloud volumes count as one operation.</summary>
-    public const int OperationBytes = 256 * 1024;
+    /// <inheritdoc cref="DiskUnits.OperationBytes"/>
+    public const int OperationBytes = DiskUnits.OperationBytes;
 
     /// <summary>The appended bytes of a directory that are not durable before producers wait: half a second of a small cloud volume.</summary>
     public const int BacklogBytes = 64 * 1024 * 1024;
@@ -125,8 +127,8 @@ internal static class Limits
     /// <summary>More than the system reads ahead of a read that misses the page cache.</summary>
     public const int ReadAheadBytes = 32 * 1024 * 1024;
 
-    /// <summary>The block of a file system: what a misdirected write replaces.</summary>
-    public const int BlockBytes = 4096;
+    /// <inheritdoc cref="DiskUnits.BlockBytes"/>
+    public const int BlockBytes = DiskUnits.BlockBytes;
 
     /// <summary>The largest batch that is read whole on the word of a damaged length field: one of formats 0 and 1, or one to salvage.</summary>
     public const int WholeBatchBytesMax = 128 * 1024 * 1024;
@@ -146,8 +148,8 @@ internal static class Limits
     /// <summary>The number of files in the quarantine of a directory.</summary>
     public const int QuarantineFilesMax = 100;
 
-    /// <summary>Bytes that an uncached read fetches at a time, one huge page: the system does not read ahead for it.</summary>
-    public const int UncachedReadBytes = 2 * 1024 * 1024;
+    /// <inheritdoc cref="DiskUnits.UncachedReadBytes"/>
+    public const int UncachedReadBytes = DiskUnits.UncachedReadBytes;
 
     /// <summary>Unreadable blocks of one file that count as damage of that file. With more, the disk has failed.</summary>
     public const int UnreadableBlocksMax = 256;

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Cleaning;
 using Moldau.Storage.Directories;

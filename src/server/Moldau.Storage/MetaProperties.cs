@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Moldau.Declarative;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Mirroring;
 

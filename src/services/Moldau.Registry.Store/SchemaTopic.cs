@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Waiting;
-using Moldau.Runtime;
 using Moldau.Registry.State;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.ServiceSupport.Topics;
 

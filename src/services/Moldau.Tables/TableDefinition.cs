@@ -1,3 +1,5 @@
+using Moldau.DataFiles;
+
 namespace Moldau.Tables;
 
 /// <summary>Describes a table that has a row for each committed record of a topic. It holds no secrets.</summary>

@@ -1,3 +1,5 @@
+using Moldau.DataFiles.Columns;
+
 namespace Moldau.Tables;
 
 /// <summary>Represents a table with what its worker has last published.</summary>
@@ -106,7 +108,14 @@ public enum TableState
 public sealed record TableProblem(TableFailure Cause, string Message, DateTimeOffset Since);
 
 /// <summary>Describes a column, with a type such as <c>long</c> or <c>list&lt;string&gt;</c>.</summary>
-public sealed record TableColumn(string Name, string Type);
+public sealed record TableColumn(string Name, string Type)
+{
+    /// <summary>Returns the columns of a schema, shortened so that they fit into a status.</summary>
+    internal static IReadOnlyList<TableColumn> AllOf(IcebergType schema) =>
+        [.. schema.Fields.Take(200).Select(static field => new TableColumn(Shorten(field.Name), Shorten(field.Type.ToString())))];
+
+    private static string Shorten(string text) => text.Length <= 300 ? text : text[..(char.IsLowSurrogate(text[300]) ? 299 : 300)] + "…";
+}
 
 /// <summary>Describes a field with values that a query of the columns misses.</summary>
 /// <param name="Path">Its JSON Pointer, with <c>*</c> for the elements of a list or map.</param>

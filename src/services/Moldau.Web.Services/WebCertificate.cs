@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Tls;
 using Moldau.ServiceSupport.Tls;

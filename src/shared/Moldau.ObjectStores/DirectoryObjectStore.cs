@@ -2,7 +2,7 @@ using System.Buffers;
 using Microsoft.Win32.SafeHandles;
 using Moldau.ObjectStores.Folders;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.ObjectStores;
 

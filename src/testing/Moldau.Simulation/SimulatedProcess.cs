@@ -1,6 +1,6 @@
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Network;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation;
 

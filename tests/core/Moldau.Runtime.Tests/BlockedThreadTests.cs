@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Net.Sockets;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tests;
 

@@ -1,4 +1,3 @@
-
 namespace Moldau.Runtime.Tests;
 
 public sealed class LoopPoolTests

@@ -1,8 +1,8 @@
-using Moldau.Protocol;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tests;
 

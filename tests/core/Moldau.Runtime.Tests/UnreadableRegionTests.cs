@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tests;
 

@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Diagnostics;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tests;
 

@@ -1,7 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Commands;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.Cli.Tests;
 

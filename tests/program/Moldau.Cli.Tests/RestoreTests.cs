@@ -9,14 +9,15 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Mirroring;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Processes;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Starting;
-using Moldau.Storage.Files;
 
 namespace Moldau.Cli.Tests;
 

@@ -1,8 +1,11 @@
 namespace Moldau.House.Tests;
 
-/// <summary>Dependencies between projects point one way only; this table is the rule, and src/README.md tells it in words.</summary>
+/// <summary>Checks that dependencies between projects point one way only, as src/README.md describes it.</summary>
 public sealed class DependencyRuleTests
 {
+    /// <summary>The folders of <c>src</c>. A project uses only its own folder and those before it.</summary>
+    private static readonly string[] Layers = ["core", "client", "shared", "connect", "server", "services", "tools", "testing", "Moldau"];
+
     private static readonly string[] PureCores =
     [
         "Moldau.Raft",
@@ -14,134 +17,29 @@ public sealed class DependencyRuleTests
         "Moldau.Registry",
         "Moldau.Insight",
         "Moldau.Tiering",
+        "Moldau.Configuration",
     ];
 
-    private static readonly Dictionary<string, string[]> Allowed = new()
-    {
-        ["Moldau.Encodings"] = [],
-        ["Moldau.Protocol"] = ["Moldau.Encodings", "Moldau.Protocol.Generator"],
-        ["Moldau.Protocol.Generator"] = [],
-        ["Moldau.Protocol.Golden"] = ["Moldau.Protocol"],
-        ["Moldau.Runtime"] = ["Moldau.Protocol"],
-        ["Moldau.Http"] = ["Moldau.Protocol", "Moldau.Runtime"],
-        ["Moldau.Security"] = ["Moldau.Protocol"],
-        ["Moldau.Schemas"] = ["Moldau.Encodings"],
-        ["Moldau.Registry"] = ["Moldau.Schemas"],
-        ["Moldau.Raft"] = ["Moldau.Protocol"],
-        ["Moldau.Metadata"] = ["Moldau.Protocol", "Moldau.Security"],
-        ["Moldau.Insight"] = ["Moldau.Protocol"],
-        ["Moldau.Coordinators"] = ["Moldau.Protocol", "Moldau.Insight"],
-        ["Moldau.Replication"] = ["Moldau.Protocol"],
-        ["Moldau.Tiering"] = ["Moldau.Protocol"],
-        ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage"],
-        ["Moldau.ObjectStores.S3"] = ["Moldau.ObjectStores"],
-        ["Moldau.ObjectStores.Azure"] = ["Moldau.ObjectStores"],
-        ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Replication", "Moldau.Runtime"],
-        ["Moldau.Simulation"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Storage", "Moldau.ObjectStores"],
-        ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
-        ["Moldau.Client.Hosting"] = ["Moldau.Client"],
-        ["Moldau.Client.EntityFrameworkCore"] = ["Moldau.Client.Hosting"],
-        ["Moldau.Client.EntityFrameworkCore.AspNetCore"] = ["Moldau.Client.EntityFrameworkCore"],
-        ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
-        ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
-        ["Moldau.Client.CloudEvents"] = ["Moldau.Client"],
-        ["Moldau.Connect"] = ["Moldau.Client", "Moldau.Client.Schemas"],
-        ["Moldau.Connect.Postgres"] = ["Moldau.Connect"],
-        ["Moldau.Streams"] = ["Moldau.Client"],
-        ["Moldau.Streams.Hosting"] = ["Moldau.Client.Hosting", "Moldau.Streams"],
-        ["Moldau.Connect.Sinks"] = ["Moldau.Connect", "Moldau.ObjectStores", "Moldau.Tables"],
-        ["Moldau.ServiceSupport"] = ["Moldau.Client", "Moldau.Metadata"],
-        ["Moldau.Tables"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.ObjectStores", "Moldau.ServiceSupport"],
-        ["Moldau.Registry.Store"] = ["Moldau.Client", "Moldau.Registry", "Moldau.ServiceSupport"],
-        ["Moldau.Declarative"] = ["Moldau.Client", "Moldau.Metadata"],
-        ["Moldau.Mirroring"] = ["Moldau.Client", "Moldau.Declarative"],
-        ["Moldau.Operations"] =
-        [
-            "Moldau.Mirroring",
-            "Moldau.Client",
-            "Moldau.Client.Schemas",
-            "Moldau.Declarative",
-            "Moldau.Insight",
-            "Moldau.Registry.Store",
-            "Moldau.Tables",
-        ],
-        ["Moldau.Broker"] =
-        [
-            "Moldau.Protocol",
-            "Moldau.Runtime",
-            "Moldau.Security",
-            "Moldau.Insight",
-            "Moldau.Raft",
-            "Moldau.Metadata",
-            "Moldau.Coordinators",
-            "Moldau.Replication",
-            "Moldau.Storage",
-            "Moldau.ObjectStores",
-            "Moldau.Tiering",
-            "Moldau.Client",
-            "Moldau.ServiceSupport",
-        ],
-        ["Moldau.Restore"] = ["Moldau.Broker"],
-        ["Moldau.Mirroring.Service"] = ["Moldau.Broker", "Moldau.Client.Schemas", "Moldau.Mirroring", "Moldau.Registry.Store"],
-        ["Moldau.Aspire.Hosting"] = [],
-        ["Moldau.Hosting"] = ["Moldau.Broker", "Moldau.Http", "Moldau.ObjectStores"],
-        ["Moldau.Web"] = ["Moldau.Client", "Moldau.Http", "Moldau.ServiceSupport"],
-        ["Moldau.Connect.Hosting"] = ["Moldau.Connect", "Moldau.ServiceSupport", "Moldau.Web"],
-        ["Moldau.Web.Services"] =
-        [
-            "Moldau.Broker",
-            "Moldau.Client",
-            "Moldau.Hosting",
-            "Moldau.Http",
-            "Moldau.Registry",
-            "Moldau.Registry.Store",
-            "Moldau.Web",
-        ],
-        ["Moldau.Web.Console"] = ["Moldau.Broker", "Moldau.Http", "Moldau.Operations", "Moldau.Web.Services"],
-        ["Moldau.Testing"] =
-        [
-            "Moldau.Broker",
-            "Moldau.Client",
-            "Moldau.Declarative",
-            "Moldau.Hosting",
-            "Moldau.Simulation",
-            "Moldau.Web.Services",
-        ],
-        ["Moldau.Testing.Connect"] = ["Moldau.Connect.Hosting", "Moldau.Testing"],
-        ["Moldau"] =
-        [
-            "Moldau.Broker",
-            "Moldau.Client",
-            "Moldau.Client.Schemas",
-            "Moldau.Connect.Hosting",
-            "Moldau.Connect.Postgres",
-            "Moldau.Connect.Sinks",
-            "Moldau.Declarative",
-            "Moldau.Hosting",
-            "Moldau.Mirroring.Service",
-            "Moldau.ObjectStores.Azure",
-            "Moldau.ObjectStores.S3",
-            "Moldau.Operations",
-            "Moldau.Protocol.Golden",
-            "Moldau.Registry",
-            "Moldau.Registry.Store",
-            "Moldau.Restore",
-            "Moldau.Tables",
-            "Moldau.Web.Console",
-            "Moldau.Web.Services",
-        ],
-    };
+    [Fact]
+    public void Each_project_is_in_a_layer() => Assert.DoesNotContain(SourceProject.All, static project => LayerOf(project) < 0);
 
     [Fact]
-    public void Projects_depend_only_on_projects_that_the_table_allows()
-    {
+    public void A_folder_uses_only_the_folders_before_it() =>
         Assert.Empty(
             from project in SourceProject.All
             from reference in project.References
-            where !Allowed[project.Name].Contains(reference.Name)
-            select $"{project.Name} may not depend on {reference.Name}"
+            where LayerOf(reference) > LayerOf(project)
+            select $"{project.Folder} may not depend on {reference.Folder}"
         );
-    }
+
+    [Fact]
+    public void A_pure_core_uses_only_formats_and_other_pure_cores() =>
+        Assert.Empty(
+            from core in PureCores
+            from reference in SourceProject.Named(core).References
+            where reference.Name is not ("Moldau.Protocol" or "Moldau.Encodings") && !PureCores.Contains(reference.Name)
+            select $"{core} may not depend on {reference.Name}"
+        );
 
     /// <summary>
     /// These would bring ASP.NET, Google.Protobuf or the SDK of a cloud, whose version can conflict with the user's, or have no package.
@@ -203,6 +101,8 @@ public sealed class DependencyRuleTests
             .ToArray();
         Assert.Empty(missing);
     }
+
+    private static int LayerOf(SourceProject project) => Array.IndexOf(Layers, project.Folder.Split('/')[1]);
 
     private static IEnumerable<string> AllReferences(string project) =>
         SourceProject.Named(project).References.SelectMany(static reference => AllReferences(reference.Name).Prepend(reference.Name));

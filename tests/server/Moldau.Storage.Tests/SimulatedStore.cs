@@ -18,7 +18,7 @@ internal sealed class SimulatedStore
 
     public LogStore Logs { get; }
 
-    public Moldau.Storage.Files.IFileSystem Files => process.Files;
+    public Moldau.Runtime.Files.IFileSystem Files => process.Files;
 
     public WorldWeather Weather { get; }
 

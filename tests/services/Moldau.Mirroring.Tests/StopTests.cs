@@ -4,10 +4,10 @@ using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Insight;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Mirroring.Tests;
 

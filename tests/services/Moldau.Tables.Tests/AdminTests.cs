@@ -1,4 +1,5 @@
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Testing;
 
 namespace Moldau.Tables.Tests;

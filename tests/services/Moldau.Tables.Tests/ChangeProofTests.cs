@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Tables.Definitions;
 using Moldau.Testing;

@@ -1,4 +1,6 @@
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.ObjectStores;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;

@@ -1,3 +1,4 @@
+using Moldau.DataFiles;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 using static Moldau.Tables.Tests.MemoryTable;

@@ -71,7 +71,9 @@ public sealed class JsonColumnTests
         Assert.False(inference.TryAdd("{\"broken\":1"u8));
         Assert.Equal(
             "id: long, at: timestamptz, price: double, tags: list<string>, x: string, to: struct<day: date>",
-            new MemoryTable().AddJson(DefinitionSchema.Of(inference.Extend(new JsonShape(Iceberg.TypeKind.Struct))), sample).Columns
+            new MemoryTable()
+                .AddJson(DefinitionSchema.Of(inference.Extend(new JsonShape(DataFiles.Columns.TypeKind.Struct))), sample)
+                .Columns
         );
     }
 

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
@@ -9,7 +11,6 @@ using Moldau.Schemas.Protobuf;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
-using Moldau.Tables.Parquet;
 using Moldau.Tables.Writing;
 
 namespace Moldau.Tables.Tests;
@@ -93,7 +94,7 @@ internal sealed class MemoryTable
     {
         foreach ((_, ReadOnlyMemory<int> rows) in batch.Split())
         {
-            var parquet = new ParquetWriter(Schema, MetricsMode.AllOf(table, Schema));
+            var parquet = new ParquetWriter(Schema, MetricsProperties.ModesOf(table, Schema));
             parquet.AddRowGroup(rows.Length, (leaf, values) => values.Shred(batch.Root, leaf, rows.Span));
             Summary = parquet.Finish();
             files.Add(parquet.Take().ToArray());

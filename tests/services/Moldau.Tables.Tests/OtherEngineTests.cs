@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Avro.Generic;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Iceberg;
 using Moldau.Testing;
 using static Moldau.Tables.Tests.Scene;

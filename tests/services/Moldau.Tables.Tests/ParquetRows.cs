@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Parquet;
 
 namespace Moldau.Tables.Tests;

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Parquet;
 using static Moldau.Tables.Tests.MemoryTable;

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Batches;
 using Moldau.Tables.Iceberg;

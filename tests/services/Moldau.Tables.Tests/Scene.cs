@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
 using Moldau.Simulation;

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Catalogs;
-using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Tests;
 

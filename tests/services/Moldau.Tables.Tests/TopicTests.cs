@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Tables.Iceberg;

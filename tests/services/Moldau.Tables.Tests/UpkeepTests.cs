@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 using Moldau.ObjectStores;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;

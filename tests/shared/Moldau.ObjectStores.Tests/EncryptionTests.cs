@@ -1,5 +1,5 @@
 using Moldau.Broker;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.ObjectStores.Tests;
 

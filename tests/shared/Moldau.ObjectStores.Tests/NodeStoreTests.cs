@@ -4,6 +4,7 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;
 using Moldau.Simulation;

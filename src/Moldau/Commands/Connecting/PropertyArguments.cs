@@ -1,6 +1,5 @@
 using Moldau.Client;
 using Moldau.Commands.Connectors;
-using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;

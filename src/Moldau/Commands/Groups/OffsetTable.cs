@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Moldau.Client.Admin;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;

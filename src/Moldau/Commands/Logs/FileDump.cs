@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 

@@ -4,7 +4,7 @@ using Moldau.Commands.Storage;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Output;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Verification;
 
 namespace Moldau.Commands.Logs;

@@ -3,9 +3,9 @@ using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Verification;
 

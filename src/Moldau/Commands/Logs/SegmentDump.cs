@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Commands.Logs;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Mirroring;
 using Moldau.Operations;

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Commands.Connecting;
 using Moldau.Commands.Security;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;

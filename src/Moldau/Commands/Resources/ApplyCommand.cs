@@ -12,6 +12,7 @@ using Moldau.Operations.Mirrors;
 using Moldau.Operations.Registries;
 using Moldau.Operations.Tables;
 using Moldau.Output;
+using Moldau.ServiceSupport.Patterns;
 using Moldau.Tables;
 
 namespace Moldau.Commands.Resources;

@@ -13,6 +13,7 @@ using Moldau.Operations.Registries;
 using Moldau.Operations.Tables;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Commands.Resources;
 

@@ -7,6 +7,7 @@ using Moldau.Operations;
 using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Registries;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Commands.Resources;
 

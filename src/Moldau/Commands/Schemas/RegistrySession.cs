@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Schemas;
 using Moldau.Commands.Connecting;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Registries;
 using Moldau.Registries;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Moldau.Broker.Configuration;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Security.Tls;
 

@@ -2,8 +2,8 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Operations;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Commands.Security;
 

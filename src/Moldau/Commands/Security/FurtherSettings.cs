@@ -57,7 +57,7 @@ internal sealed class FurtherSettings
     public bool HasAny => settings.Count > 0;
 
     /// <summary>Returns a node's configuration with its servers and these settings.</summary>
-    /// <exception cref="Metadata.Configuration.ConfigException">A node would not start with it.</exception>
+    /// <exception cref="Moldau.Configuration.ConfigException">A node would not start with it.</exception>
     public string AddTo(string text, NodePorts node)
     {
         string lines = PropertiesLines.Of([.. node.ServerSettings, .. settings]);

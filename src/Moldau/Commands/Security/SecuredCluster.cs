@@ -6,7 +6,7 @@ using Moldau.Operations;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Commands.Security;
 

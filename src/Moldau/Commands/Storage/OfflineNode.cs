@@ -2,6 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Starting;
 using Moldau.Storage.Files;
 

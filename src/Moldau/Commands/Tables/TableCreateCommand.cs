@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Operations.Tables;

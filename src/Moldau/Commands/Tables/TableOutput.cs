@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Tables;
 using Moldau.Output;

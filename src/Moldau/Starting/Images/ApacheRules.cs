@@ -27,7 +27,7 @@ internal static partial class ApacheRules
     ];
 
     /// <summary>Adds the keys.</summary>
-    /// <exception cref="Metadata.Configuration.ConfigException">A file does not exist.</exception>
+    /// <exception cref="Moldau.Configuration.ConfigException">A file does not exist.</exception>
     public static void Apply(KafkaVariables variables)
     {
         if (variables["advertised.listeners"] is { } advertised)

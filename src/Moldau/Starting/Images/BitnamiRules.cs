@@ -104,7 +104,7 @@ internal sealed class BitnamiRules(KafkaVariables variables)
     }
 
     /// <summary>Adds the keys.</summary>
-    /// <exception cref="Metadata.Configuration.ConfigException">A variable cannot take effect.</exception>
+    /// <exception cref="Moldau.Configuration.ConfigException">A variable cannot take effect.</exception>
     public void Apply()
     {
         foreach ((string variable, string key) in Aliases)

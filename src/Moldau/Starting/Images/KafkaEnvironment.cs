@@ -3,11 +3,12 @@ using Moldau.Broker;
 using Moldau.Broker.Node;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Configuration;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.ServiceSupport.Providers;
-using Moldau.Storage.Files;
 
 namespace Moldau.Starting.Images;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Broker;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.ServiceSupport.Providers;

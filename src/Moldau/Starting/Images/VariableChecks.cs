@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Moldau.Broker;
+using Moldau.Configuration;
 using Moldau.Insight;
-using Moldau.Metadata.Configuration;
 using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Starting.Images;

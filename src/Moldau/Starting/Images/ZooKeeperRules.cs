@@ -1,7 +1,7 @@
 using System.Globalization;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.Starting.Images;
 

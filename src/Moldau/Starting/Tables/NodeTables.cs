@@ -1,7 +1,7 @@
 using Moldau.Broker.Node.Parts;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Hosting.Services.Tables;
-using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Tables;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Configuration;
 using Moldau.Hosting.Services.Tables;
-using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Operations;
 using Moldau.Runtime;

@@ -4,11 +4,12 @@ using Moldau.Broker.Metrics;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands;
+using Moldau.Configuration;
 using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
-using Moldau.Runtime;
 using Moldau.Registries;
+using Moldau.Runtime;
 using Moldau.Tables;
 using Moldau.Web.Visitors;
 

@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Configuration;
 using Moldau.Connect.Configuration;
-using Moldau.Metadata.Configuration;
 using Moldau.ServiceSupport.Providers;
 using ConfigException = Moldau.Connect.Configuration.ConfigException;
 
@@ -113,7 +113,7 @@ internal sealed class WorkerConfig
             resolve(complaints);
             complaints.ThrowIfAny();
         }
-        catch (Metadata.Configuration.ConfigException e)
+        catch (Moldau.Configuration.ConfigException e)
         {
             throw new ConfigException(e.Key, e.Message);
         }

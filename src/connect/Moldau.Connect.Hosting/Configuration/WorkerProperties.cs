@@ -33,7 +33,7 @@ internal static class WorkerProperties
     {
         try
         {
-            return Merge(path is null ? null : Metadata.Configuration.PropertiesText.Decode(File.ReadAllBytes(path)), Variables());
+            return Merge(path is null ? null : Moldau.Configuration.PropertiesText.Decode(File.ReadAllBytes(path)), Variables());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
         {
@@ -45,7 +45,7 @@ internal static class WorkerProperties
     public static Dictionary<string, string> Merge(string? text, Properties variables)
     {
         // Debezium's variables have no prefix, and so may be meant for another program if there is a file.
-        Dictionary<string, string> merged = text is null ? OfDebezium(variables) : new(Metadata.Configuration.PropertiesText.Parse(text));
+        Dictionary<string, string> merged = text is null ? OfDebezium(variables) : new(Moldau.Configuration.PropertiesText.Parse(text));
         foreach ((string name, string value) in variables)
         {
             if (name.StartsWith(Prefix, StringComparison.Ordinal) && !IsForOthers(name[Prefix.Length..], value))

@@ -5,9 +5,9 @@ using System.Text;
 using Moldau.Connect.Avro;
 using Moldau.Connect.Converters;
 using Moldau.Connect.Java;
+using Moldau.DataFiles;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
-using Moldau.Tables.Iceberg;
 
 namespace Moldau.Connect.Sinks.Storage;
 

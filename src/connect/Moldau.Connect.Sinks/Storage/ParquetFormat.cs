@@ -4,10 +4,9 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
 using Moldau.Connect.Avro;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
-using Moldau.Tables.Parquet;
-using Codec = Moldau.Tables.Parquet.ThriftFields.Codec;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
+using Codec = Moldau.DataFiles.Parquet.ThriftFields.Codec;
 
 namespace Moldau.Connect.Sinks.Storage;
 

@@ -1,4 +1,3 @@
-
 namespace Moldau.Protocol;
 
 /// <summary>

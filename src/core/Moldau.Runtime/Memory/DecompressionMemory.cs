@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Numerics;
+using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Runtime;

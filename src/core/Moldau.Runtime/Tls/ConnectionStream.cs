@@ -1,5 +1,5 @@
-using Moldau.Protocol;
 using System.Runtime.CompilerServices;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tls;
 

@@ -1,10 +1,10 @@
-using Moldau.Protocol;
 using System.Net;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime.Tls;
 

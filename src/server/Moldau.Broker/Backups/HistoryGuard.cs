@@ -1,8 +1,8 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;

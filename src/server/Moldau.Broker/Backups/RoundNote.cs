@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Configuration;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Security;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Moldau.Configuration;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 

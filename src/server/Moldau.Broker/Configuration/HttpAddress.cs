@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

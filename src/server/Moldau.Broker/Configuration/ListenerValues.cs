@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Net;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Quotas;
 

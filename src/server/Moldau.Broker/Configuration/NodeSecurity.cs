@@ -1,4 +1,5 @@
 using Moldau.Client.Security;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Sasl;
 using Moldau.Security.Sasl.Jaas;

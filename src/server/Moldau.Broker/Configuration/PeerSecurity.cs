@@ -1,5 +1,6 @@
 using Moldau.Broker.Peers;
 using Moldau.Client.Security;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

@@ -1,4 +1,5 @@
 using Moldau.Broker.Quorum;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

@@ -1,3 +1,4 @@
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;

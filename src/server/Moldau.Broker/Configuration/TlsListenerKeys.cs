@@ -1,3 +1,4 @@
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Tls;
 using Moldau.ServiceSupport.Tls;

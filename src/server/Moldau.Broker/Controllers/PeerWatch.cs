@@ -7,8 +7,8 @@ using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Controllers;
 

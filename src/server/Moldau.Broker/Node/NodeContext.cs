@@ -22,8 +22,8 @@ using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Security;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Node;
 

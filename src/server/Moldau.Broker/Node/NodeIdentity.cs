@@ -6,10 +6,10 @@ using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Broker.Node;

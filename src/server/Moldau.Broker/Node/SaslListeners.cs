@@ -3,6 +3,7 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Authentication.Kerberos;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Sasl;
 

@@ -1,5 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;
 using Moldau.Security.Tls;

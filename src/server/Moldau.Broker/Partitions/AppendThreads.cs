@@ -1,8 +1,8 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Storage.Scheduling;
 
 namespace Moldau.Broker.Partitions;

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Partitions;
 

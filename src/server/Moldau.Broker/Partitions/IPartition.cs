@@ -1,7 +1,7 @@
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Partitions;

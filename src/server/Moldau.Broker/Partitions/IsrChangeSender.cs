@@ -5,8 +5,8 @@ using Moldau.Broker.Peers;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Partitions;
 

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Partitions;
 

@@ -6,11 +6,11 @@ using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication.Opening;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Recovery;
 
 namespace Moldau.Broker.Partitions;

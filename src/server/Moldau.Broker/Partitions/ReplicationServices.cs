@@ -2,8 +2,8 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Demoting;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Partitions;
 

@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Image;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Publishing;
 

@@ -3,6 +3,7 @@ using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Metadata.Features;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum;

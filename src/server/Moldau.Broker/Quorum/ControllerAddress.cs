@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Quorum;

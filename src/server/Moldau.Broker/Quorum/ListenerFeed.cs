@@ -1,8 +1,8 @@
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Runtime;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum;
 

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum;
 

@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;

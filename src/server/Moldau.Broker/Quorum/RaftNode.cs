@@ -8,11 +8,11 @@ using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum;
 

@@ -4,8 +4,8 @@ using Moldau.Broker.Publishing;
 using Moldau.Coordinators.Sharing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Sharing;
 

@@ -1,8 +1,8 @@
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tiering;
 

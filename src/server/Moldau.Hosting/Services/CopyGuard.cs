@@ -4,13 +4,13 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Connections;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Hosting.Services;
 

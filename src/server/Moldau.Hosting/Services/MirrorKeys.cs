@@ -1,4 +1,5 @@
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using static Moldau.Metadata.Configuration.Traits;
 using static Moldau.Metadata.Configuration.UpdateMode;

@@ -5,6 +5,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Security;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Configuration;
 
 namespace Moldau.Metadata.Configuration;
 

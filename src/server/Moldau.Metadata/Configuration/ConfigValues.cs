@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Moldau.Configuration;
 
 namespace Moldau.Metadata.Configuration;
 

@@ -1,3 +1,5 @@
+using Moldau.Configuration;
+
 namespace Moldau.Metadata.Configuration;
 
 /// <summary>Checks which keys can be set dynamically on brokers (KIP-226).</summary>

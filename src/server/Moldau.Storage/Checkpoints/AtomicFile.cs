@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Checkpoints;

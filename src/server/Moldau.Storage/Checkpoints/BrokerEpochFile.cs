@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Checkpoints;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Checkpoints;
 

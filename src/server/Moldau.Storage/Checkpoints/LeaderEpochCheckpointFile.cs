@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Checkpoints;
 

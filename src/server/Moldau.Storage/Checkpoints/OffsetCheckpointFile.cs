@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Checkpoints;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 using Moldau.Storage.Manifests;
 

@@ -1,5 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;

@@ -1,6 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Manifests;
 

@@ -1,6 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Storage.Directories;

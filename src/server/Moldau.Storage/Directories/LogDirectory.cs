@@ -1,8 +1,9 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication.Registering;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;

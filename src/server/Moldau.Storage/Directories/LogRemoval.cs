@@ -1,4 +1,4 @@
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 

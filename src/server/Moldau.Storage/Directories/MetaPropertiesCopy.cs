@@ -1,7 +1,7 @@
 using System.Numerics;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Directories;

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Replication.Registering;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;

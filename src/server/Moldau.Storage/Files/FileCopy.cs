@@ -1,5 +1,6 @@
 using System.Buffers;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Files;
 

@@ -1,3 +1,5 @@
+using Moldau.Runtime.Files;
+
 namespace Moldau.Storage.Files;
 
 /// <summary>Flushes files that retention or a truncation may remove at the same time: a removed file need not be durable.</summary>

@@ -1,3 +1,4 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Indexes;
 
 namespace Moldau.Storage.Files;

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Scheduling;
 

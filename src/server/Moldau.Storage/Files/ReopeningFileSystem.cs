@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Files;

@@ -1,4 +1,5 @@
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Files;
 

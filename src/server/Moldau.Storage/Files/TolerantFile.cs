@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Files;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Files;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Indexes;
 

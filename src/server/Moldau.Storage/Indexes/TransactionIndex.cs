@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 

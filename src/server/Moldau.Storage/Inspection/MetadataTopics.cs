@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Inspection;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Inspection;

@@ -2,9 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Producers;
 
 namespace Moldau.Storage.Inspection;

@@ -1,5 +1,5 @@
 using Moldau.Protocol.Messages;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Inspection;
 

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;

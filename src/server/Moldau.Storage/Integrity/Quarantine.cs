@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Integrity;

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Storage.Journaling;

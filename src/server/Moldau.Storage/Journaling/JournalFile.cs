@@ -1,4 +1,4 @@
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Journaling;
 

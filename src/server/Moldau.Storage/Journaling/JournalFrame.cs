@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Journaling;
 

@@ -1,5 +1,5 @@
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Journaling;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Journaling;
 

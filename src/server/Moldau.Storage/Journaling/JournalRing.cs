@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Journaling;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;

@@ -1,3 +1,4 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;

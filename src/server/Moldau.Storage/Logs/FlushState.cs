@@ -1,3 +1,5 @@
+using Moldau.Runtime.Files;
+
 namespace Moldau.Storage.Logs;
 
 /// <summary>
@@ -96,7 +98,7 @@ internal sealed class FlushState(LogState log)
     } = -1;
 
     /// <summary>Gets or sets the flush that has failed, after which no other one proves anything. Guarded by <see cref="Gate"/>.</summary>
-    public Files.DiskException? Failure { get; set; }
+    public DiskException? Failure { get; set; }
 
     /// <summary>Gets how often segments were removed.</summary>
     public int Removals { get; private set; }

@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;

@@ -1,6 +1,6 @@
 using System.Numerics;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Manifests;

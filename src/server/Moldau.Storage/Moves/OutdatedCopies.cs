@@ -19,7 +19,7 @@ internal static class OutdatedCopies
     }
 
     /// <summary>Discards the copies in a directory whose logs are in use or deleted. Blocking.</summary>
-    /// <exception cref="Files.DiskException">Resources are missing. The next call tries again.</exception>
+    /// <exception cref="Runtime.Files.DiskException">Resources are missing. The next call tries again.</exception>
     public static void Discard(LogStore store, LogDirectory directory)
     {
         LogCopy[] copies;

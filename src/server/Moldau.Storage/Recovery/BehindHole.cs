@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Replication.Registering;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;

@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;

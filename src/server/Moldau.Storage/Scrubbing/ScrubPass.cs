@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Scrubbing;
 

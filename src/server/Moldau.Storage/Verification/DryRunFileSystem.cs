@@ -1,4 +1,4 @@
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Verification;

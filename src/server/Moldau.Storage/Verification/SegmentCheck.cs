@@ -1,6 +1,6 @@
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;

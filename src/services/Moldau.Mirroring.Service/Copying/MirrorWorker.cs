@@ -4,8 +4,8 @@ using Moldau.Client.Waiting;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Mirroring.Service.Copying;

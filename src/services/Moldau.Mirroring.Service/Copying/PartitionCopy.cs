@@ -5,8 +5,8 @@ using Moldau.Mirroring.Service.Coordinating;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Mirroring.Service.Copying;

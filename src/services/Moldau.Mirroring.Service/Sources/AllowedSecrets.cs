@@ -1,4 +1,4 @@
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Mirroring.Service.Sources;

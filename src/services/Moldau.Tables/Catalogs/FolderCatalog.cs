@@ -2,6 +2,8 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Places;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
 using Moldau.Security.Sasl.OAuth;

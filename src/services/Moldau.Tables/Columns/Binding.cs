@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Tables.Columns;

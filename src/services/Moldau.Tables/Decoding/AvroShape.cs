@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas.Avro;
 using Moldau.Tables.Iceberg;
 

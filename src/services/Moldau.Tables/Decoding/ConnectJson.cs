@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Iceberg;
 using static Moldau.Tables.Decoding.JsonShape;

@@ -1,3 +1,4 @@
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Decoding;

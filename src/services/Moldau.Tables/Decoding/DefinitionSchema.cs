@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Schemas.Json;
-using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Decoding;
 

@@ -1,4 +1,5 @@
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 
 namespace Moldau.Tables.Decoding;
 

@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
 
 namespace Moldau.Tables.Decoding;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.DataFiles;
 using Moldau.Schemas;
 
 namespace Moldau.Tables.Decoding;

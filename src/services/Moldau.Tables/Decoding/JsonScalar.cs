@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Columns;
 using Moldau.Tables.Iceberg;
 using static Moldau.Tables.Decoding.JsonShape;

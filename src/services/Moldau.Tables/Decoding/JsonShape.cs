@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas.Json;
 using Moldau.Tables.Iceberg;
 

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas.Json;
 using Moldau.Schemas.Text;
 using Moldau.Tables.Iceberg;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Moldau.DataFiles;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 

@@ -1,9 +1,10 @@
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Encodings;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 using Moldau.Schemas.Text;
 using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
 using static Moldau.Tables.Decoding.ProtoShape;
 
 namespace Moldau.Tables.Decoding;

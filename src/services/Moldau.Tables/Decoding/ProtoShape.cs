@@ -1,4 +1,6 @@
 using System.Text;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Encodings;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;

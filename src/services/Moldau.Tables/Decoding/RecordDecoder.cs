@@ -1,9 +1,10 @@
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Schemas.Json;
 using Moldau.Schemas.Protobuf;
 using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
 using Moldau.Tables.Upserts;
 
 namespace Moldau.Tables.Decoding;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Moldau.Client.Consuming;
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;

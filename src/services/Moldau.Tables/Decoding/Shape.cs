@@ -1,5 +1,5 @@
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
-using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Decoding;
 

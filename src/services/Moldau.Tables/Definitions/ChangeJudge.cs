@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 
 namespace Moldau.Tables.Definitions;

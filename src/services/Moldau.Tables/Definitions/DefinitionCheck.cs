@@ -1,3 +1,5 @@
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Decoding;
@@ -95,9 +97,9 @@ internal static class DefinitionCheck
                 && PartitionPlan.FindSource(evolution.Schema, table.Partitioning, out _) is { } problem
             )
                 throw Invalid(
-                    $"{problem}. The columns: {string.Join(", ", evolution.Schema.Describe().Select(static c => c.Name).Take(50))}"
+                    $"{problem}. The columns: {string.Join(", ", TableColumn.AllOf(evolution.Schema).Select(static c => c.Name).Take(50))}"
                 );
-            return evolution.Schema.Describe();
+            return TableColumn.AllOf(evolution.Schema);
         }
         catch (SchemaDataException e)
         {

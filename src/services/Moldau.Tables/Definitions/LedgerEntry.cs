@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Definitions;
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 
 namespace Moldau.Tables.Definitions;

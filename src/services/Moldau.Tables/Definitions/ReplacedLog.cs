@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 using Moldau.Tables.Lake;
 
 namespace Moldau.Tables.Definitions;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Definitions;
 

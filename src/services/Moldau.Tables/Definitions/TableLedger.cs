@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Tables.Definitions;

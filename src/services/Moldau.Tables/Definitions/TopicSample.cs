@@ -4,6 +4,8 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Protocol;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;

@@ -1,5 +1,5 @@
+using Moldau.DataFiles.Parquet;
 using Moldau.Schemas.Avro;
-using Moldau.Tables.Parquet;
 
 namespace Moldau.Tables.Iceberg;
 

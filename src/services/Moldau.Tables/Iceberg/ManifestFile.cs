@@ -1,4 +1,5 @@
 using System.Buffers;
+using Moldau.DataFiles;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 

@@ -1,3 +1,5 @@
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas.Avro;
 
 namespace Moldau.Tables.Iceberg;

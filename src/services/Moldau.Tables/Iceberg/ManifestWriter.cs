@@ -1,4 +1,6 @@
 using System.Buffers;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 

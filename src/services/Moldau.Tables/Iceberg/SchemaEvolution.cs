@@ -1,3 +1,4 @@
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 
@@ -12,7 +13,7 @@ namespace Moldau.Tables.Iceberg;
 /// <param name="partitionNames">The names of partition fields, which no new column may have.</param>
 internal sealed class SchemaEvolution(IcebergType schema, int lastId, IReadOnlyCollection<string> partitionNames)
 {
-    public const string OwnPrefix = "_kafka_";
+    public const string OwnPrefix = IcebergField.OwnPrefix;
 
     // What precedes the name of a field that has the name of a column of the worker or of an engine.
     private const string ValuePrefix = "value.";

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 
 namespace Moldau.Tables.Iceberg;
 

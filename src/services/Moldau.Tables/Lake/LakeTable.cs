@@ -1,3 +1,4 @@
+using Moldau.DataFiles;
 using Moldau.ObjectStores;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Iceberg;

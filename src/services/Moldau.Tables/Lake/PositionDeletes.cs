@@ -1,5 +1,6 @@
 using System.Text;
-using Moldau.Tables.Columns;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Parquet;
 using Moldau.Tables.Upkeep;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Parquet;
 using Moldau.Tables.Upkeep;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
-using Moldau.Tables.Columns;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Parquet;

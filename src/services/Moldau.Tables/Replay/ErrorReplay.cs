@@ -1,9 +1,9 @@
 using System.Text;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles.Columns;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
-using Moldau.Tables.Columns;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Writing;

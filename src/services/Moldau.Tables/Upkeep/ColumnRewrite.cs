@@ -1,3 +1,5 @@
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;

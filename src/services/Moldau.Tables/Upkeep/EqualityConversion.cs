@@ -1,4 +1,4 @@
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Upserts;
 

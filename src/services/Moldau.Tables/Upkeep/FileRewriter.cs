@@ -1,3 +1,5 @@
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.ObjectStores;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
@@ -11,7 +13,7 @@ namespace Moldau.Tables.Upkeep;
 /// </summary>
 internal sealed class FileRewriter(LakeTable lake, SnapshotDraft draft, IcebergType schema, PartitionValue partition) : IAsyncDisposable
 {
-    private readonly ParquetWriter parquet = new(schema, MetricsMode.AllOf(lake.Metadata, schema));
+    private readonly ParquetWriter parquet = new(schema, MetricsProperties.ModesOf(lake.Metadata, schema));
     private readonly ChunkReader reader = new();
     private readonly List<(SourceFile Source, LoadedRowGroup Group)> loaded = [];
     private readonly List<ManifestEntry> written = [];

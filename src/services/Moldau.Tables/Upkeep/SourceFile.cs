@@ -1,3 +1,4 @@
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Parquet;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Columns;
 using Moldau.Tables.Decoding;

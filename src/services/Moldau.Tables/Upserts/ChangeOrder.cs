@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Upserts;
 

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.ObjectStores;
-using Moldau.Tables.Columns;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
-using Moldau.Tables.Parquet;
 using Moldau.Tables.Upkeep;
 
 namespace Moldau.Tables.Upserts;

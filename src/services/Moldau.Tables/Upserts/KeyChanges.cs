@@ -1,8 +1,7 @@
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
 
 namespace Moldau.Tables.Upserts;
 

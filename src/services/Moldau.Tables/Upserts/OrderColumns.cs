@@ -1,5 +1,4 @@
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Writing;

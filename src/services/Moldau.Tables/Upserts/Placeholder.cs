@@ -1,4 +1,6 @@
 using System.Text;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Columns;
 using Moldau.Tables.Iceberg;
 

@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Globalization;
-using Moldau.Tables.Columns;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Decoding;
-using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Upserts;
 

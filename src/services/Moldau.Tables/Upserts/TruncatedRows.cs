@@ -1,6 +1,5 @@
 using System.Text;
-using Moldau.Tables.Columns;
-using Moldau.Tables.Iceberg;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Writing;

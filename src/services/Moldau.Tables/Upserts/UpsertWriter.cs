@@ -1,7 +1,7 @@
-using Moldau.Tables.Columns;
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
-using Moldau.Tables.Parquet;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Writing;
 

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Runtime;
 using Moldau.Tables.Definitions;

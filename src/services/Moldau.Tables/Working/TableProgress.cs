@@ -96,7 +96,7 @@ internal sealed class TableProgress(WorkerContext context, TableDefinition defin
                 LastCommit = checkpoint.Time,
                 Gaps = checkpoint.Gaps,
                 GapCount = checkpoint.GapCount,
-                Columns = metadata.Schema.Describe(),
+                Columns = TableColumn.AllOf(metadata.Schema),
             };
             Version++;
         }

@@ -1,5 +1,7 @@
 using System.Text.Unicode;
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;

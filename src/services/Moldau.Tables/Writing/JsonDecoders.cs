@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Upserts;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Moldau.Tables.Columns;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;

@@ -1,6 +1,6 @@
 using System.Text;
+using Moldau.DataFiles.Columns;
 using Moldau.Schemas;
-using Moldau.Tables.Columns;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Writing;

@@ -1,4 +1,5 @@
 using Moldau.Client.Schemas;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;

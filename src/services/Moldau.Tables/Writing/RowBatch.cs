@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles.Columns;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Tables.Columns;

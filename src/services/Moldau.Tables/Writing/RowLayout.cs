@@ -1,3 +1,5 @@
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Upserts;

@@ -1,4 +1,5 @@
-using Moldau.Tables.Columns;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Tables.Iceberg;
 
 namespace Moldau.Tables.Writing;

@@ -1,6 +1,8 @@
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles;
+using Moldau.DataFiles.Columns;
 using Moldau.Runtime;
 using Moldau.Schemas;
 using Moldau.Tables.Definitions;

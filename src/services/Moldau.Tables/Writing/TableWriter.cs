@@ -1,9 +1,10 @@
+using Moldau.DataFiles.Columns;
+using Moldau.DataFiles.Parquet;
 using Moldau.Schemas;
 using Moldau.Tables.Catalogs;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
 using Moldau.Tables.Lake;
-using Moldau.Tables.Parquet;
 using Moldau.Tables.Upkeep;
 using Moldau.Tables.Upserts;
 using Moldau.Tables.Working;
@@ -161,7 +162,7 @@ internal sealed class TableWriter
         (var puts, List<LiveFile> written) = (new Queue<Task>(), []);
         try
         {
-            var parquet = new ParquetWriter(batch.Table.Schema, MetricsMode.AllOf(Lake.Metadata, batch.Table.Schema));
+            var parquet = new ParquetWriter(batch.Table.Schema, MetricsProperties.ModesOf(Lake.Metadata, batch.Table.Schema));
             foreach ((PartitionValue partition, ReadOnlyMemory<int> rows) in await context.ComputeAsync(batch.Split))
             {
                 if (puts.Count == PutsMax)

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Working;

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
+using Moldau.DataFiles;
 using Moldau.Protocol;
 using Moldau.Tables.Lake;
 using Moldau.Tables.Working;

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Http;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Registry;
 using Moldau.Registry.Store;
+using Moldau.Runtime;
 using Moldau.Web.Serving;
 using Moldau.Web.Visitors;
 

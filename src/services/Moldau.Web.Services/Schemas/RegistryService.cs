@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.ServiceSupport.Providers;
 
@@ -10,7 +10,8 @@ namespace Moldau.ServiceSupport.Providers;
 /// <remarks>An unresolved placeholder is an error. Kafka uses it literally, for example as the name of a log directory.</remarks>
 internal static partial class ConfigProviders
 {
-    private const string Prefix = "config.providers.",
+    private const string Key = "config.providers",
+        Prefix = Key + ".",
         Package = "org.apache.kafka.common.config.provider.";
     private static readonly string[] Known = ["EnvVarConfigProvider", "FileConfigProvider", "DirectoryConfigProvider"];
 
@@ -50,7 +51,7 @@ internal static partial class ConfigProviders
         try
         {
             if (!providers.TryGetValue(provider, out Provider? found))
-                throw new UnresolvedException($"{NodeKeys.ConfigProviders.Name} has no provider '{provider}'");
+                throw new UnresolvedException($"{Key} has no provider '{provider}'");
             if (found is null)
                 throw new UnresolvedException($"provider '{provider}' cannot be used");
             return found(match.Groups["path"].Value, match.Groups["key"].Value);
@@ -70,10 +71,9 @@ internal static partial class ConfigProviders
     )
     {
         var providers = new Dictionary<string, Provider?>(StringComparer.Ordinal);
-        IReadOnlyList<string> names =
-            given.TryGetValue(NodeKeys.ConfigProviders.Name, out string? text) && NodeKeys.ConfigProviders.Takes(text)
-                ? NodeKeys.ConfigProviders.Parse(text) ?? []
-                : [];
+        string[] names = given
+            .GetValueOrDefault(Key, "")
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         foreach (string name in names)
         {
             string key = $"{Prefix}{name}.class",

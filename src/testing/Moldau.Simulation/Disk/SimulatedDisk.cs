@@ -1,5 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Simulation.Disk;
 

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Simulation.Disk;
 

@@ -5,7 +5,7 @@ namespace Moldau.Simulation.Disk;
 /// of IOPS and bandwidth, and then takes the latency. A flush that changes a size or a name also waits for a commit of the file system, which
 /// concurrent flushes share. Blocking work takes effect at once, and completes when its operations have ended. All limits may change.
 /// </summary>
-public sealed class SimulatedVolume : Storage.Files.IBlockDevice
+public sealed class SimulatedVolume : Moldau.Runtime.Files.IBlockDevice
 {
     private const int OperationBytes = 256 * 1024;
 

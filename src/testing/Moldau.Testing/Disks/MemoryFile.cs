@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Testing.Disks;

@@ -1,3 +1,4 @@
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Testing.Disks;

@@ -1,4 +1,5 @@
 using Moldau.Broker;
+using Moldau.Configuration;
 using Moldau.Hosting;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;

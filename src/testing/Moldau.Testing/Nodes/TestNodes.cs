@@ -1,14 +1,15 @@
 using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Configuration;
 using Moldau.Hosting;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 using Moldau.Testing.Disks;
 
 namespace Moldau.Testing.Nodes;

@@ -6,6 +6,7 @@ using Moldau.Declarative.Yaml;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Security.Authorization;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Kinds;
 
@@ -63,7 +64,7 @@ internal sealed class AclKind : ResourceKind
     {
         AclEntry[] all = [.. (Reaches(scope) ? await ListAsync(target) ?? [] : []).Where(entry => Includes(scope, entry))];
         IEnumerable<AclProblem?> problems = all.SelectMany(static entry =>
-            new[] { PatternSyntax.OfEffect(entry), PatternSyntax.OfPrincipal(entry) }
+            new[] { AclSyntax.OfEffect(entry), AclSyntax.OfPrincipal(entry) }
         );
         foreach (string reason in problems.Select(static problem => problem?.Reason).OfType<string>().Distinct())
             target.Warn(reason);
@@ -127,7 +128,7 @@ internal sealed class AclKind : ResourceKind
     private static bool IsMember(AclEntry entry) =>
         RoleEntries.IsMembership(entry)
         && RoleEntries.Membership(RoleOf(entry), MemberOf(entry)) == entry
-        && PatternSyntax.OfResource(entry) is null;
+        && AclSyntax.OfResource(entry) is null;
 
     private static string RoleOf(AclEntry entry) => entry.Principal[RoleEntries.Prefix.Length..];
 
@@ -159,15 +160,13 @@ internal sealed class AclKind : ResourceKind
     {
         var item = new JsonObject
         {
-            ["principal"] = PatternSyntax.OfPrincipal(shared) is null
-                ? shared.Principal
-                : new JsonObject { ["literal"] = shared.Principal },
+            ["principal"] = AclSyntax.OfPrincipal(shared) is null ? shared.Principal : new JsonObject { ["literal"] = shared.Principal },
             [shared.Permission == AclPermission.Deny ? "deny" : "allow"] = TextsOf(
                 entries.Select(static entry => AclText.Of(entry.Operation))
             ),
             ["resource"] = AclText.ResourceOf(shared),
         };
-        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] } || PatternSyntax.OfResource(shared) is not null)
+        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] } || AclSyntax.OfResource(shared) is not null)
         {
             item["resource"] = AclText.ResourceOf(shared with { Pattern = PatternType.Literal });
             item["pattern"] = shared.Pattern == PatternType.Literal ? "literal" : "prefixed";
@@ -211,12 +210,12 @@ internal sealed class AclKind : ResourceKind
         const string IfReal = ". If the name really has these characters, ";
         if (!isLiteralResource)
             Check(
-                PatternSyntax.OfResource(entry),
+                AclSyntax.OfResource(entry),
                 entry.ResourceType == ResourceType.Topic ? "" : $"{IfReal}write an ACL with 'pattern: literal' or 'pattern: prefixed'"
             );
         if (!isLiteralPrincipal)
-            Check(PatternSyntax.OfPrincipal(entry), $"{IfReal}write 'principal: {{literal: NAME}}'");
-        Check(PatternSyntax.OfEffect(entry), "");
+            Check(AclSyntax.OfPrincipal(entry), $"{IfReal}write 'principal: {{literal: NAME}}'");
+        Check(AclSyntax.OfEffect(entry), "");
         declared.TryAdd(entry, place);
 
         void Check(AclProblem? problem, string advice)

@@ -6,6 +6,7 @@ using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Kinds;
 

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Patterns;
 using MirrorSource = Moldau.Metadata.Configuration.MirrorSource;
 using TopicKeys = Moldau.Metadata.Configuration.TopicKeys;
 using TopicNames = Moldau.Metadata.TopicNames;

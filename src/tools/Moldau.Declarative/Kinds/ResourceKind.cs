@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Kinds;
 

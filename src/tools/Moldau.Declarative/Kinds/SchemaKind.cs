@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Kinds;
 

@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
 using Moldau.Security.Sasl.Scram;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Kinds;
 

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Declarative.Kinds;
 using Moldau.Security;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Declarative.Planning;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 
 namespace Moldau.Declarative.Yaml;

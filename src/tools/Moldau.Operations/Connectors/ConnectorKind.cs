@@ -5,6 +5,7 @@ using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Patterns;
 using static Moldau.Operations.Connectors.ConnectApi;
 
 namespace Moldau.Operations.Connectors;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Moldau.Configuration;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Yaml;

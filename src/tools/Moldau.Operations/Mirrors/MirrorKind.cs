@@ -9,6 +9,7 @@ using Moldau.Declarative.Yaml;
 using Moldau.Mirroring;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Operations.Mirrors;
 

@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Declarative;
 using Moldau.Security;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Operations.Permissions;
 
@@ -32,9 +33,9 @@ internal static class AclArguments
         {
             AclProblem[] doubts = areLiteral
                 ? []
-                : [.. new[] { PatternSyntax.OfResource(entry), PatternSyntax.OfPrincipal(entry) }.OfType<AclProblem>()];
+                : [.. new[] { AclSyntax.OfResource(entry), AclSyntax.OfPrincipal(entry) }.OfType<AclProblem>()];
             AclProblem? refused = Array.Find(doubts, static doubt => doubt.IsRefused);
-            if (PatternSyntax.OfEffect(entry) is { } ineffective)
+            if (AclSyntax.OfEffect(entry) is { } ineffective)
                 throw new UsageException((refused ?? ineffective).Reason);
             if (refused is not null)
                 throw new UsageException($"{refused.Reason}. If the name really has these characters, use --literal on the command line");

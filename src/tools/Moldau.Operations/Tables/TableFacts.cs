@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Moldau.DataFiles;
 using Moldau.Operations.Formats;
 using Moldau.Tables;
 

@@ -6,6 +6,7 @@ using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
 using Moldau.Protocol;
 using Moldau.Schemas;
+using Moldau.ServiceSupport.Patterns;
 using Moldau.Tables;
 using Moldau.Tables.Definitions;
 

@@ -60,7 +60,7 @@ public sealed class DiskStoreTests
         Write(bench, 0, 10);
         bench.Store.BeginFlush();
         bench.Settle();
-        bench.Storage.Disk.Faults.FailWrite(failure: Storage.Files.DiskFailure.Full);
+        bench.Storage.Disk.Faults.FailWrite(failure: Moldau.Runtime.Files.DiskFailure.Full);
         Write(bench, 10, 10);
         Assert.Contains(
             "cannot keep the state in /state",

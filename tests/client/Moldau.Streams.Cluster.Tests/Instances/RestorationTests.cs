@@ -222,7 +222,7 @@ public sealed class RestorationTests
         {
             Machine one = await kafka.Counter("one", EachUpdate with { MemoryBytes = 64 * 1024 }).RunAsync();
             one.MayFail = true;
-            one.Storage.Disk.Faults.FailWrite(failure: Storage.Files.DiskFailure.Full, pathContains: ".table");
+            one.Storage.Disk.Faults.FailWrite(failure: Moldau.Runtime.Files.DiskFailure.Full, pathContains: ".table");
             await kafka.SendAsync(Keys(300));
             Mentions(await one.FailsAsync<IOException>(), "cannot keep the state in /state");
             await kafka.SendAsync(Keys(300));

@@ -1,8 +1,8 @@
-using Moldau.Protocol;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Moldau.Fixtures.Certificates;
+using Moldau.Protocol;
 using Moldau.Runtime.Tls;
 
 namespace Moldau.Runtime.Tests.Tls;

@@ -7,8 +7,8 @@ using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Registry;
+using Moldau.Runtime.Files;
 using Moldau.Starting;
-using Moldau.Storage.Files;
 
 namespace Moldau.Cli.Tests.Backups;
 

@@ -15,7 +15,7 @@ using Moldau.Operations.AutoBalancing;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Health;
 using Moldau.Processes;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Web;
 using Moldau.Web.Visitors;
 using static Moldau.Cli.Fixtures.Diagnosing.Visit;

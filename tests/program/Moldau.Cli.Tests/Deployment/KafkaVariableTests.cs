@@ -1,11 +1,12 @@
 using System.Text;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
+using Moldau.Runtime.Files;
 using Moldau.ServiceSupport.Providers;
 using Moldau.Starting;
 using Moldau.Starting.Images;
-using Moldau.Storage.Files;
 
 namespace Moldau.Cli.Tests.Deployment;
 

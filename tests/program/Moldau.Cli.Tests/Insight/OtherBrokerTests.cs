@@ -4,7 +4,7 @@ using Moldau.Broker;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Cli.Tests.Insight;
 

@@ -6,6 +6,7 @@ using Moldau.Declarative.Yaml;
 using Moldau.Operations.Connectors;
 using Moldau.Operations.Mirrors;
 using Moldau.Operations.Tables;
+using Moldau.ServiceSupport.Patterns;
 
 namespace Moldau.Cli.Tests.Resources;
 

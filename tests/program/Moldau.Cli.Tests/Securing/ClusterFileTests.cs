@@ -48,7 +48,7 @@ public sealed class ClusterFileTests : IDisposable
     [Fact]
     public async Task A_setting_with_which_no_node_would_start_leaves_no_files()
     {
-        await Assert.ThrowsAsync<Metadata.Configuration.ConfigException>(() => InitAsync(sets: ["num.partitions=many"]));
+        await Assert.ThrowsAsync<Moldau.Configuration.ConfigException>(() => InitAsync(sets: ["num.partitions=many"]));
         await Assert.ThrowsAsync<UsageException>(() => InitAsync(store: Path.Combine(root, "unmounted", "store")));
         await Assert.ThrowsAsync<UsageException>(() => InitAsync(sets: ["node.id=7"]));
         await Assert.ThrowsAsync<UsageException>(() => InitAsync(sets: ["super.users=User:bob"]));

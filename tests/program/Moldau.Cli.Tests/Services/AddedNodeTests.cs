@@ -6,6 +6,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Operations.AutoBalancing;
 using Moldau.Processes;
 using Moldau.Protocol;

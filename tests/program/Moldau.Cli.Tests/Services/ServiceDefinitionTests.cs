@@ -4,6 +4,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Mirroring;
@@ -11,8 +12,8 @@ using Moldau.Operations.Clusters;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Starting;
-using Moldau.Storage.Files;
 using Moldau.Testing;
 using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 

@@ -1,5 +1,6 @@
 using Moldau.Broker;
 using Moldau.Commands.Tables;
+using Moldau.Configuration;
 using Moldau.Hosting.Services;
 using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;

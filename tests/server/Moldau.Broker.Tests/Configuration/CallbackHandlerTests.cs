@@ -1,4 +1,4 @@
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.Broker.Tests.Configuration;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Broker.Tests.Configuration;

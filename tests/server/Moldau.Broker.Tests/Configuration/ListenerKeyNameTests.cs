@@ -1,5 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Tests.Configuration;

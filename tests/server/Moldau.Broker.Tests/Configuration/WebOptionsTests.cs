@@ -1,3 +1,4 @@
+using Moldau.Configuration;
 using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 

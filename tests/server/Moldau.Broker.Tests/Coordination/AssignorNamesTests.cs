@@ -1,4 +1,5 @@
 using Moldau.Broker.Coordination.Groups;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Tests.Coordination;

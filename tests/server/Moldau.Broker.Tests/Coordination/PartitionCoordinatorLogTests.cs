@@ -7,9 +7,9 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Coordination;
 

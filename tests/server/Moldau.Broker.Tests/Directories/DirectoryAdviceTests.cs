@@ -1,5 +1,5 @@
 using Moldau.Broker.Tests.Quorum;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Directories;
 

@@ -2,9 +2,9 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Quorum;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Directories;
 

@@ -2,7 +2,7 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Directories;
 

@@ -2,8 +2,8 @@ using System.Text;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Directories;
 

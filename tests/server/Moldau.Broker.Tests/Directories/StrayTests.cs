@@ -16,7 +16,7 @@ public sealed class StrayTests
             await world.StopNodeAsync();
             SimulatedDisk disk = world.Machine.Disk;
             disk.CreateDirectory("/data/gone-0");
-            disk.Open("/data/gone-0/00000000000000000000.log", Storage.Files.FileOpen.CreateEmpty).Dispose();
+            disk.Open("/data/gone-0/00000000000000000000.log", Moldau.Runtime.Files.FileOpen.CreateEmpty).Dispose();
             await world.StartNodeAsync();
             string[] folders = [.. disk.ListDirectories("/data")];
             Assert.Contains("kept-0", folders);
@@ -37,7 +37,12 @@ public sealed class StrayTests
             await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "old")), 9);
             await world.StopNodeAsync();
             world.Machine.Disk.DeleteFile($"/data/t-0/moldau.manifest.{topic}");
-            using (Storage.Files.IFile file = world.Machine.Disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
+            using (
+                Moldau.Runtime.Files.IFile file = world.Machine.Disk.Open(
+                    "/data/t-0/partition.metadata",
+                    Moldau.Runtime.Files.FileOpen.CreateEmpty
+                )
+            )
                 file.Write(0, System.Text.Encoding.ASCII.GetBytes($"version: 0\ntopic_id: {new Uuid(7, 7)}"));
             await world.StartNodeAsync();
             client = await world.ConnectAsync();

@@ -2,8 +2,8 @@ using Moldau.Broker.Node;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Metadata.Features;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
 

@@ -4,9 +4,9 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
 

@@ -10,9 +10,9 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Replication.Tails;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
 

@@ -2,10 +2,10 @@ using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
 

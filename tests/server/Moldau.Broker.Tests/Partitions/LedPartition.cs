@@ -14,8 +14,8 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 

@@ -6,8 +6,8 @@ using Moldau.Broker.Quorum.Healing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

@@ -11,9 +11,9 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

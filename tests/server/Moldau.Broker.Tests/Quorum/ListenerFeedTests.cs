@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 using Moldau.Simulation;
 using Moldau.Storage;
 

@@ -1,7 +1,7 @@
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

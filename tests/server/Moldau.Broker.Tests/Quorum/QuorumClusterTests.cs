@@ -1,6 +1,6 @@
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

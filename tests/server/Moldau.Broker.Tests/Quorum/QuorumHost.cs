@@ -4,10 +4,10 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

@@ -3,12 +3,12 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Security.Sasl.Scram;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

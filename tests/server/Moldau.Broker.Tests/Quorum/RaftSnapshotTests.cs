@@ -4,8 +4,8 @@ using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

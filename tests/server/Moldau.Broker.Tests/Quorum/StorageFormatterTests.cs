@@ -2,10 +2,10 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Quorum;
 

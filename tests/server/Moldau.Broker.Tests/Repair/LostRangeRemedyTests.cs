@@ -1,7 +1,7 @@
 using Moldau.Broker.Recovery;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Repair;
 

@@ -5,10 +5,10 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Repair;
 

@@ -6,8 +6,8 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Tests.Repair;

@@ -3,8 +3,8 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Replication;
 

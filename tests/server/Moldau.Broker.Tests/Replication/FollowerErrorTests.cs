@@ -1,7 +1,7 @@
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Tests.Replication;

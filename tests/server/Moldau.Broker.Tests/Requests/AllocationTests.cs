@@ -16,8 +16,8 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Requests;
 

@@ -3,8 +3,8 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Tests.Tiering;

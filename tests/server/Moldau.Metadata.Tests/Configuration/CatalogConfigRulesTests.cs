@@ -1,4 +1,3 @@
-using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;

@@ -1,5 +1,5 @@
 using System.Text;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 
 namespace Moldau.Metadata.Tests.Configuration;
 

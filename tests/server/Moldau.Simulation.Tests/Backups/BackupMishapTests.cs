@@ -2,7 +2,7 @@ using System.Globalization;
 using Moldau.Broker;
 using Moldau.Broker.Backups;
 using Moldau.Client.Producing;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Protocol;
 using Moldau.Restore;
 using Moldau.Tiering.Backups;

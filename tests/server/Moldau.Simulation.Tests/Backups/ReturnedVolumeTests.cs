@@ -1,9 +1,9 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Nodes;
-using Moldau.Storage.Files;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 using static Moldau.Simulation.Tests.Backups.VolumeScenario;
 

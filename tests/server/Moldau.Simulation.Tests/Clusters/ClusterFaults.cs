@@ -1,6 +1,6 @@
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Clusters;
 

@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Disk;
 

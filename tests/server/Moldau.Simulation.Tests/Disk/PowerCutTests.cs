@@ -1,6 +1,6 @@
 using System.Text;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Disk;
 

@@ -1,9 +1,9 @@
 using Moldau.Client.Admin;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Faults;
 

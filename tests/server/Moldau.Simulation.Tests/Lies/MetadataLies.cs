@@ -3,8 +3,8 @@ using Moldau.Fixtures;
 using Moldau.Metadata;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Lies;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Simulation.Tests.Network;
 

@@ -2,10 +2,10 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tiering;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;
-using Moldau.Storage.Files;
 using Moldau.Tiering;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 

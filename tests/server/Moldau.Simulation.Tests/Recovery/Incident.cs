@@ -8,12 +8,12 @@ using Moldau.Client.Connections;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Recovery;
 

@@ -5,9 +5,9 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
-using Moldau.Storage.Files;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;

@@ -2,9 +2,9 @@ using System.Text;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clients;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Rewinds;
 

@@ -1,10 +1,10 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
-using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Upkeep;
 

@@ -1,8 +1,8 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Cleaning;
-using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tests.Cleaning;

@@ -1,8 +1,8 @@
 using Moldau.Fixtures;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Repairs;
 using Moldau.Storage.Tests.Crash;
@@ -46,7 +46,7 @@ public sealed class CleaningCrashTests
         var disk = new SimulatedDisk(1);
         await using (TestStore before = await TestStore.Open(disk, "/data"))
             before.Create("t");
-        Array.ForEach([Cleaned, Swap], path => disk.Open(path, Storage.Files.FileOpen.CreateEmpty).Dispose());
+        Array.ForEach([Cleaned, Swap], path => disk.Open(path, Moldau.Runtime.Files.FileOpen.CreateEmpty).Dispose());
         List<string> steps = [];
         disk.BeforeOperation += operation => steps.Add($"{operation.Kind} {operation.Path}");
 

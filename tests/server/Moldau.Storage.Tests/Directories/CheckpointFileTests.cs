@@ -1,8 +1,8 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Directories;
 

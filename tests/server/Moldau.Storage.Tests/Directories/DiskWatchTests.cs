@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Directories;
 

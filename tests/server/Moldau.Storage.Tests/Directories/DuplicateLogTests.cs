@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Protocol;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Directories;
 

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Tests.Directories;

@@ -4,7 +4,6 @@ using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Directories;
 

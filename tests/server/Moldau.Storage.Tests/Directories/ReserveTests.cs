@@ -1,9 +1,9 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Cleaning;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Cleaning;
 
 namespace Moldau.Storage.Tests.Directories;

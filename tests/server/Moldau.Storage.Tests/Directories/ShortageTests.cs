@@ -1,7 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Directories;
 

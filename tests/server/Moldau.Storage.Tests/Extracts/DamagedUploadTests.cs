@@ -1,8 +1,8 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Extracts;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tiers;
 
 namespace Moldau.Storage.Tests.Extracts;

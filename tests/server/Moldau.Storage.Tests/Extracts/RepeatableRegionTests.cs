@@ -1,7 +1,7 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Extracts;
-using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Tests.Extracts;
 

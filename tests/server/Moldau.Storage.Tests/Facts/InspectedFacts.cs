@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Protocol.Compression;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 

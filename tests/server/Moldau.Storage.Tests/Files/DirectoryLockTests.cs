@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Tests.Files;
 

@@ -1,3 +1,4 @@
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Files;
 

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Storage.Tests.Files;
 

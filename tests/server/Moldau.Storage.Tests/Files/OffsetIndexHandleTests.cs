@@ -1,4 +1,4 @@
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Indexes;
 
 namespace Moldau.Storage.Tests.Files;

@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Tests.Facts;
 

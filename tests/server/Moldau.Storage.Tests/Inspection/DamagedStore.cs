@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Verification;
 
 namespace Moldau.Storage.Tests.Inspection;

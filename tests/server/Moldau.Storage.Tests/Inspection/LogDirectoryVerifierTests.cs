@@ -1,9 +1,9 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Verification;
 
 namespace Moldau.Storage.Tests.Inspection;

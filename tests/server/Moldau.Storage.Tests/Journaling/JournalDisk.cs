@@ -1,9 +1,9 @@
 using System.IO.Compression;
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Journaling;
 
 namespace Moldau.Storage.Tests.Journaling;

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Verification;
 

@@ -128,7 +128,7 @@ public sealed class RollAndEpochTests
         PartitionLog log = (await WriteAsync())["a", 0];
         disk.Kill();
         disk.Faults.Rule = static operation =>
-            operation.Path.EndsWith(".tmp", StringComparison.Ordinal) ? Storage.Files.DiskFailure.Full : null;
+            operation.Path.EndsWith(".tmp", StringComparison.Ordinal) ? Moldau.Runtime.Files.DiskFailure.Full : null;
 
         Replay();
 

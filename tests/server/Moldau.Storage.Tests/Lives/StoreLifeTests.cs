@@ -1,9 +1,9 @@
 using Moldau.Fixtures;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Cleaning;
 
 namespace Moldau.Storage.Tests.Lives;

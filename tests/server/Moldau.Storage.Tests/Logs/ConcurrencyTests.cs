@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Facts;
 
 namespace Moldau.Storage.Tests.Logs;

@@ -2,7 +2,7 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Tests.Facts;
 
 namespace Moldau.Storage.Tests.Logs;

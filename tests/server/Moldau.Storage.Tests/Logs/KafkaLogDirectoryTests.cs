@@ -2,8 +2,8 @@ using System.IO.Hashing;
 using System.Text.Json;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Facts;
 
 namespace Moldau.Storage.Tests.Logs;

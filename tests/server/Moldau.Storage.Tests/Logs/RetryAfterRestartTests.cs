@@ -1,6 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tests.Logs;

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tests.Logs;

@@ -72,7 +72,7 @@ public sealed class TopicIdTests
             store.Create("other");
         }
 
-        using (Storage.Files.IFile file = disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
+        using (Moldau.Runtime.Files.IFile file = disk.Open("/data/t-0/partition.metadata", Moldau.Runtime.Files.FileOpen.CreateEmpty))
             file.Write(0, System.Text.Encoding.ASCII.GetBytes(content));
         disk.DeleteFile(TestStore.Manifest);
         await using TestStore again = await TestStore.Open(disk, "/data");

@@ -1,8 +1,8 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;

@@ -1,10 +1,10 @@
 using Moldau.Fixtures;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Manifests;
 using Moldau.Storage.Repairs;

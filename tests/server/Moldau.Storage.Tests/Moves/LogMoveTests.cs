@@ -1,9 +1,9 @@
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 using Moldau.Storage.Tests.Cleaning;

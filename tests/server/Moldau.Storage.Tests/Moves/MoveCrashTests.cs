@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Storage.Tests.Crash;
 
 namespace Moldau.Storage.Tests.Moves;

@@ -216,7 +216,7 @@ public sealed class IoSchedulerTests : ILogListener
             PartitionLog log = await CreateAsync("t");
             Offset flushed = log.FlushedOffset;
             store.Disk.Faults.Rule = static operation =>
-                operation is { Kind: DiskOperationKind.Flush, Length: > 0 } ? Storage.Files.DiskFailure.Flush : null;
+                operation is { Kind: DiskOperationKind.Flush, Length: > 0 } ? Moldau.Runtime.Files.DiskFailure.Flush : null;
             for (int i = 0; i < 10; i++)
                 Append(log, 1_000_000);
             await store.Pass(TimeSpan.FromSeconds(5));
@@ -231,14 +231,14 @@ public sealed class IoSchedulerTests : ILogListener
             long flushed = log.State.Flush.InPlace.Offset;
             store.Disk.Faults.Rule = static operation =>
                 operation.Kind == DiskOperationKind.Flush && operation.Path.EndsWith(".index", StringComparison.Ordinal)
-                    ? Storage.Files.DiskFailure.Flush
+                    ? Moldau.Runtime.Files.DiskFailure.Flush
                     : null;
             log.Roll();
             Append(log, 300_000);
             await store.Pass(TimeSpan.FromSeconds(5));
             store.Disk.Faults.Rule = null;
 
-            Assert.Throws<Storage.Files.DiskException>(() => Storage.Recovery.RecoveryAdvance.Run(log.Directory, [log.State]));
+            Assert.Throws<Moldau.Runtime.Files.DiskException>(() => Storage.Recovery.RecoveryAdvance.Run(log.Directory, [log.State]));
             Assert.Equal((flushed, true), (log.State.Flush.InPlace.Offset, Directory.IsOffline));
         });
 

@@ -1,9 +1,9 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Scrubbing;
 using Moldau.Storage.Tests.Lives;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Tables.Tests.Generated;

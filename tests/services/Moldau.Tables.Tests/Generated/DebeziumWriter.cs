@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Tests.Generated;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Moldau.Client.Producing;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Tests.Generated;
 

@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Moldau.DataFiles;
 
 namespace Moldau.Tables.Tests.Generated;
 

@@ -1,5 +1,5 @@
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Fuzz.Inputs;
 

@@ -1,8 +1,8 @@
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 using Moldau.Testing.Tests.Simulated;
 using static Moldau.Testing.Tests.Tiering.TieredTopic;
 

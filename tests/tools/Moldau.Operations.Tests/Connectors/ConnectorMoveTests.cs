@@ -7,6 +7,7 @@ using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Planning;
 using Moldau.Operations.Connectors;
 using Moldau.Processes;
+using Moldau.ServiceSupport.Patterns;
 using Moldau.Testing;
 
 namespace Moldau.Operations.Tests.Connectors;

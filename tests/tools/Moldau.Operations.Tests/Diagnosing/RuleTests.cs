@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.DataFiles;
 using Moldau.Insight;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing;

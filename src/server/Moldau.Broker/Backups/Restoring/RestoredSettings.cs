@@ -1,9 +1,10 @@
 using System.Globalization;
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups.Restoring;

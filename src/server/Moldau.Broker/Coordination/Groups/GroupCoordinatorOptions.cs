@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Runtime;
+using Moldau.Configuration;
 using Moldau.Coordinators.Groups;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

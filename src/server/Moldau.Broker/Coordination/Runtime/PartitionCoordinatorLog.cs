@@ -3,8 +3,8 @@ using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

@@ -7,8 +7,8 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Coordination.Transactions;

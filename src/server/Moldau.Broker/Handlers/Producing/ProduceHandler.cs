@@ -10,8 +10,8 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Security;
 using Moldau.Storage;
 

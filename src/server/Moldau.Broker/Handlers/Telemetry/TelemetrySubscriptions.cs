@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Moldau.Broker.Publishing;
+using Moldau.Configuration;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Security;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Node.Auditing;
 

@@ -3,11 +3,12 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Node.Inheriting;
 

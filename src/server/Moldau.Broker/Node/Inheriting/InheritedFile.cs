@@ -1,9 +1,9 @@
 using Moldau.Broker.Configuration;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Node.Inheriting;
 

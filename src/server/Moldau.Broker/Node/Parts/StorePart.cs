@@ -3,7 +3,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.ObjectStores;
 
 namespace Moldau.Broker.Node.Parts;

@@ -1,7 +1,7 @@
 using Moldau.Protocol;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Formatting;
 

@@ -2,11 +2,11 @@ using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Formatting;
 

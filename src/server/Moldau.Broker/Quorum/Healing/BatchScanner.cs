@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;

@@ -1,5 +1,5 @@
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Broker.Quorum.Healing;

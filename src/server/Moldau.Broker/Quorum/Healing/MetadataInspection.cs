@@ -1,10 +1,10 @@
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
-using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Broker.Quorum.Healing;

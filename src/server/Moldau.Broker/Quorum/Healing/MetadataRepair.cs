@@ -1,7 +1,7 @@
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
 

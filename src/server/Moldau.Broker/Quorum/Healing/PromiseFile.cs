@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Moldau.Protocol;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
 

@@ -1,8 +1,8 @@
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
 

@@ -1,6 +1,6 @@
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
 

@@ -5,8 +5,8 @@ using Moldau.Client.Connections;
 using Moldau.Client.Security;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Quorum.Membership;

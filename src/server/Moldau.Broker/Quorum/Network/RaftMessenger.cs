@@ -1,5 +1,5 @@
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Quorum.Network;
 

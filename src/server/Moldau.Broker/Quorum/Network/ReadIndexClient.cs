@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Quorum.Network;
 

@@ -3,8 +3,8 @@ using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Runtime;
 using Moldau.Raft;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Quorum.Network;

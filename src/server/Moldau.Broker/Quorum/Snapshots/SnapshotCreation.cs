@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Metadata;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum.Snapshots;
 

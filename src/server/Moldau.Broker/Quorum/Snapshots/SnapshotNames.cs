@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Raft;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Quorum.Snapshots;
 

@@ -3,6 +3,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Snapshots;

@@ -1,6 +1,7 @@
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Protocol;
 using Moldau.Raft;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Snapshots;

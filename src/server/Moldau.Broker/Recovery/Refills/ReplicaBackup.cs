@@ -6,8 +6,8 @@ using Moldau.Broker.Replication;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication.Opening;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Tiering.Backups;
 

@@ -1,8 +1,8 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;

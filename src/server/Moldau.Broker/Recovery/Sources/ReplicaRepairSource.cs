@@ -3,8 +3,8 @@ using Moldau.Broker.Replication;
 using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication;
+using Moldau.Runtime;
 
 namespace Moldau.Broker.Recovery.Sources;
 

@@ -2,9 +2,9 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication.Holding;
 using Moldau.Replication.Registering;
+using Moldau.Runtime;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
 

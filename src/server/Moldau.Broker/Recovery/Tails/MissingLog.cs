@@ -3,9 +3,9 @@ using Moldau.Broker.Partitions;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
-using Moldau.Runtime;
 using Moldau.Replication.Opening;
 using Moldau.Replication.Tails;
+using Moldau.Runtime;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;

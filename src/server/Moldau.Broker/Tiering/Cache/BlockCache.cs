@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tiering.Cache;
 

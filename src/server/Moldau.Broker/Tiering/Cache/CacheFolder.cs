@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Extracts;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tiering.Cache;
 

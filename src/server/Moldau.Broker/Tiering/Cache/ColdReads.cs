@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;

@@ -1,6 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Runtime;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tiering.Cache;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Moldau.Metadata.Configuration;
+using Moldau.Configuration;
 using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Tiering.Objects;

@@ -1,4 +1,5 @@
 using Moldau.Broker.Configuration;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 

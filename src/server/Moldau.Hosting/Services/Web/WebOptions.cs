@@ -1,6 +1,7 @@
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Sasl;
 

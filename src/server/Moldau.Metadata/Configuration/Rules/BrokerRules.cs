@@ -1,3 +1,4 @@
+using Moldau.Configuration;
 using Moldau.Protocol;
 
 namespace Moldau.Metadata.Configuration.Rules;

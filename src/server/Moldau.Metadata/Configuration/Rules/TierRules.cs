@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Moldau.Configuration;
 using Moldau.Protocol;
 
 namespace Moldau.Metadata.Configuration.Rules;

@@ -1,7 +1,7 @@
 using Moldau.Client.Admin;
-using Moldau.Runtime;
 using Moldau.Registry;
 using Moldau.Registry.Store;
+using Moldau.Runtime;
 using Moldau.Security;
 
 namespace Moldau.Mirroring.Service.Following.Schemas;

@@ -1,3 +1,4 @@
+using Moldau.DataFiles;
 using Moldau.Operations.Alerts;
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Formats;

@@ -2,9 +2,9 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Node.Auditing;
+using Moldau.Runtime.Files;
 using Moldau.Security;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node.Auditing;
 

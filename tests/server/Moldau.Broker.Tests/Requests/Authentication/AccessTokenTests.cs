@@ -6,6 +6,7 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Client.Security;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;

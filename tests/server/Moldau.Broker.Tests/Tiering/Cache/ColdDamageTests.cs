@@ -3,7 +3,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Tiering.Cache;
 

@@ -2,7 +2,7 @@ using Moldau.Broker.Tests.Tiering.Objects;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.ObjectStores;
-using Moldau.Storage.Files;
+using Moldau.Runtime.Files;
 
 namespace Moldau.Broker.Tests.Tiering.Cache;
 

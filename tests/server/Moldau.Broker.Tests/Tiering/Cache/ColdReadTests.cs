@@ -2,9 +2,9 @@ using Moldau.Broker.Tests.Tiering.Objects;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.ObjectStores;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Tiering.Cache;
 

@@ -4,8 +4,8 @@ using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
 using Moldau.Runtime;
+using Moldau.Runtime.Files;
 using Moldau.Simulation;
-using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Tiering.Cache;
 

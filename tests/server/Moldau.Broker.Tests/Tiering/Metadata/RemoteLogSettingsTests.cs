@@ -1,5 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Tiering.Metadata;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Tiering;

@@ -1,5 +1,6 @@
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Tests.Tiering.Objects;
