@@ -15,9 +15,10 @@ public sealed partial class ManualSampleTests
     [Fact]
     public void Every_CSharp_sample_of_the_manual_is_in_a_compiled_file()
     {
+        string[] projects = [.. Repository.Projects("tests").Values, .. Repository.Projects("examples").Values];
         ILookup<string?, string> folders = Repository
             .SourceFiles("tests", "examples")
-            .Where(IsInProject)
+            .Where(file => projects.Any(project => file.StartsWith($"{project}/", StringComparison.Ordinal)))
             .ToLookup(Path.GetDirectoryName, static file => Normalize(Repository.Read(file)));
         (string Page, string Code)[] samples =
         [
@@ -35,10 +36,6 @@ public sealed partial class ManualSampleTests
     }
 
     private static bool IsManual(string page) => page == "README.md" || page.StartsWith("docs/", StringComparison.Ordinal);
-
-    private static bool IsInProject(string file) =>
-        file.Split('/') is [var top, var project, _, ..]
-        && Directory.EnumerateFiles(Path.Combine(Repository.Root, top, project), "*.csproj").Any();
 
     /// <summary>
     /// Returns whether one file has the directives and the statements of a sample. The types and attributes that follow the statements
