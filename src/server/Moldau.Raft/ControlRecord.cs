@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Moldau.Raft;
 
 /// <summary>A record that the Raft implementation itself writes into the metadata log.</summary>
-public abstract record ControlRecord;
+public closed record ControlRecord;
 
 /// <summary>The first record of an epoch. Nothing of the epoch is committed before this record.</summary>
 /// <param name="LeaderId">Node id of the leader.</param>

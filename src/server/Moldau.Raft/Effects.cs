@@ -7,7 +7,7 @@ namespace Moldau.Raft;
 /// An action that the shell performs for the core. Effects must be performed in order: whatever follows a <see cref="PersistElection"/>
 /// must wait until the election state is durable.
 /// </summary>
-public abstract record RaftEffect;
+public closed record RaftEffect;
 
 /// <summary>Write and flush the election state (<c>quorum-state</c>) before the effects that follow.</summary>
 /// <param name="State">The state to write.</param>

@@ -146,37 +146,20 @@ public sealed class RaftCore
     public void Receive(long nowMs, long token, RaftRequest request)
     {
         quorum.NowMs = nowMs;
-        switch (request)
+        if (IsOfSecondQuorum(request))
+            return;
+        Action handle = request switch
         {
-            // Neither is answered: the other quorum would follow a higher epoch of this one.
-            case RaftVoteRequest { Voter: { } voter, LogEnd.Offset: > 0 } vote when second.Refuses(vote.Candidate.Id, voter):
-            case RaftBeginEpochRequest { Voter: { } addressed } begin when second.Refuses(begin.LeaderId, addressed):
-                return;
-            case RaftVoteRequest vote:
-                Respond(token, votes.Handle(vote));
-                break;
-            case RaftBeginEpochRequest begin:
-                Respond(token, epochs.Handle(begin));
-                break;
-            case RaftEndEpochRequest end:
-                Respond(token, epochs.Handle(end));
-                break;
-            case RaftFetchRequest { Replica.Id: SpecialReplicaId.ReadIndex }:
-                leaderReads.Handle(token);
-                break;
-            case RaftFetchRequest fetch:
-                leaderFetches.Handle(token, fetch);
-                break;
-            case RaftFetchSnapshotRequest fetch:
-                leaderFetches.Handle(token, fetch);
-                break;
-            case RaftVoterChangeRequest change:
-                voterChanges.Handle(token, change);
-                break;
-            default:
-                throw new InvariantViolationException($"unknown request type {request.GetType().Name}");
-        }
-
+            RaftVoteRequest vote => () => Respond(token, votes.Handle(vote)),
+            RaftBeginEpochRequest begin => () => Respond(token, epochs.Handle(begin)),
+            RaftEndEpochRequest end => () => Respond(token, epochs.Handle(end)),
+            RaftFetchRequest { Replica.Id: SpecialReplicaId.ReadIndex } => () => leaderReads.Handle(token),
+            RaftFetchRequest fetch => () => leaderFetches.Handle(token, fetch),
+            RaftFetchSnapshotRequest fetch => () => leaderFetches.Handle(token, fetch),
+            RaftVoterChangeRequest change => () => voterChanges.Handle(token, change),
+            RaftVersionsRequest => throw new InvariantViolationException("the node answers ApiVersions without the quorum"),
+        };
+        handle();
         Poll();
     }
 
@@ -195,7 +178,6 @@ public sealed class RaftCore
                 RaftFetchSnapshotResponse fetch => snapshotFetches.HandleAnswer(fetch),
                 RaftVersionsResponse versions => voterChanges.HandleAnswer(nodeId, versions),
                 RaftVoterChangeResponse change => ownChanges.HandleAnswer(change),
-                _ => false,
             };
             quorum.Requests.Done(nodeId, correlationId, succeeded, nowMs);
             quorum.Losses.Answered(nodeId, response);
@@ -408,6 +390,15 @@ public sealed class RaftCore
     /// <summary>Returns the state of all replicas for DescribeQuorum; empty if this replica is not the leader.</summary>
     public IReadOnlyList<ReplicaStatus> DescribeReplicas(long nowMs) =>
         quorum.Role is LeaderRole leader ? QuorumDescription.Of(leader, quorum, nowMs) : [];
+
+    // Such a request is not answered: the other quorum would follow a higher epoch of this one.
+    private bool IsOfSecondQuorum(RaftRequest request) =>
+        request switch
+        {
+            RaftVoteRequest { Voter: { } voter, LogEnd.Offset: > 0 } vote => second.Refuses(vote.Candidate.Id, voter),
+            RaftBeginEpochRequest { Voter: { } addressed } begin => second.Refuses(begin.LeaderId, addressed),
+            _ => false,
+        };
 
     private void Step(long nowMs)
     {

@@ -95,22 +95,20 @@ internal static class ControlRecordCodec
         return message;
     }
 
-    // Kafka writes version 0 of the leader change, without directory ids, at kraft.version 1 too.
-    private static (ControlRecordType, IMessage) ToMessage(ControlRecord record)
-    {
-        switch (record)
+    private static (ControlRecordType, IMessage) ToMessage(ControlRecord record) =>
+        record switch
         {
-            case LeaderChangeRecord change:
-                var message = new LeaderChangeMessage { LeaderId = change.LeaderId };
-                message.Voters.AddRange(change.Voters.Select(id => new LeaderChangeMessage.Voter { VoterId = id }));
-                message.GrantingVoters.AddRange(change.GrantingVoters.Select(id => new LeaderChangeMessage.Voter { VoterId = id }));
-                return (ControlRecordType.LeaderChange, message);
-            case KRaftVersionChange version:
-                return (ControlRecordType.KRaftVersion, new KRaftVersionRecord { KRaftVersion = version.Level });
-            case VotersChange voters:
-                return (ControlRecordType.KRaftVoters, VoterSetCodec.ToRecord(voters.Voters));
-            default:
-                throw new InvariantViolationException($"{record.GetType().Name} is no control record");
-        }
+            LeaderChangeRecord change => (ControlRecordType.LeaderChange, MessageOf(change)),
+            KRaftVersionChange version => (ControlRecordType.KRaftVersion, new KRaftVersionRecord { KRaftVersion = version.Level }),
+            VotersChange voters => (ControlRecordType.KRaftVoters, VoterSetCodec.ToRecord(voters.Voters)),
+        };
+
+    // Kafka writes version 0 of the leader change, without directory ids, at kraft.version 1 too.
+    private static LeaderChangeMessage MessageOf(LeaderChangeRecord change)
+    {
+        var message = new LeaderChangeMessage { LeaderId = change.LeaderId };
+        message.Voters.AddRange(change.Voters.Select(id => new LeaderChangeMessage.Voter { VoterId = id }));
+        message.GrantingVoters.AddRange(change.GrantingVoters.Select(id => new LeaderChangeMessage.Voter { VoterId = id }));
+        return message;
     }
 }

@@ -37,27 +37,15 @@ internal sealed class RaftEffectExecutor(
                 await disk.RunAsync(() => promises.Save(core));
             if (core.TakeEffects() is not { Count: > 0 } effects)
                 return;
-            InstallSnapshot? installed = null;
-            MetadataTail? lacking = null;
-            long? persistedMs = null;
+            var followUp = new FollowUp();
             foreach (RaftEffect effect in effects)
-            {
-                if (effect is PersistElection persist)
-                    persistedMs = (persistedMs ?? 0) + await PersistAsync(persist);
-                else if (effect is InstallSnapshot install)
-                    installed = install;
-                else if (effect is RefuseLeader refused)
-                    lacking = await ReadHarmlessTailAsync(refused);
-                else if (!await RunBlockingAsync(effect))
-                    Run(effect);
-            }
+                await PerformAsync(effect, followUp);
 
-            // The core must not be called before all of its effects are performed.
-            if (persistedMs is { } tookMs)
+            if (followUp.PersistedMs is { } tookMs)
                 core.ElectionPersisted(tookMs);
-            if (installed is not null)
-                await InstallAsync(installed.Id);
-            if (lacking is not null)
+            if (followUp.Snapshot is { } snapshot)
+                await InstallAsync(snapshot);
+            if (followUp.Lacking is { } lacking)
                 Drop(lacking);
         }
     }
@@ -94,94 +82,78 @@ internal sealed class RaftEffectExecutor(
 
     private ReadOnlyMemory<byte> BatchAt(long offset) => offset >= log.StartOffset && offset < log.EndOffset ? ReadLog(offset, 1) : default;
 
-    // Returns the duration of the write in milliseconds.
-    private async Task<long> PersistAsync(PersistElection persist)
+    private Task PerformAsync(RaftEffect effect, FollowUp followUp) =>
+        effect switch
+        {
+            PersistElection persist => PersistAsync(persist, followUp),
+            InstallSnapshot install => AtOnce(() => followUp.Snapshot = install.Id),
+            RefuseLeader refused => RefuseAsync(refused, followUp),
+            RefuseSecondQuorum second => throw Refusal(second),
+            DeleteSnapshotsAfter later => disk.RunAsync(() => snapshots.DeleteDurablyAfter(later.Offset)),
+            BeginSnapshotFetch begin => disk.RunAsync(() => transfer.Begin(begin.Id)),
+            AppendSnapshotPiece piece => disk.RunAsync(() => transfer.Append(piece)),
+            AnswerFetchSnapshot answer => AnswerAsync(answer),
+            AppendControlBatch batch => AtOnce(() => Append(batch)),
+            ProposeControlBatch proposed => AtOnce(() => accumulator.AppendControl(proposed.Epoch, proposed.Records)),
+            AppendFetched fetched => AtOnce(() => log.Append(fetched.Records.Bytes)),
+            FlushLog => AtOnce(log.RequestFlush),
+            TruncateLog truncate => AtOnce(() => Truncate(truncate.EndOffset)),
+            HighWatermarkMoved moved => AtOnce(() => SetHighWatermark(moved.HighWatermark)),
+            LeaderChanged change => AtOnce(() => AddTransition(change)),
+            // The accumulator opens with the first batch of the epoch.
+            RoleChanged { Role: RaftRole.Leader } => Task.CompletedTask,
+            RoleChanged other => AtOnce(() => accumulator.Close(other.Epoch)),
+            SendRequest sent => AtOnce(() => messenger.Send(sent with { Request = messenger.History.Outgoing(sent.Request) })),
+            SendResponse sent => AtOnce(() => messenger.Respond(sent.Token, sent.Response)),
+            AnswerFetch answer => AtOnce(() => messenger.Respond(answer.Token, Read(answer))),
+        };
+
+    private static Task AtOnce(Action perform)
+    {
+        perform();
+        return Task.CompletedTask;
+    }
+
+    private async Task PersistAsync(PersistElection persist, FollowUp followUp)
     {
         long beganMs = clock.NowMs;
         await disk.RunAsync(() => promises.Save(persist));
-        return clock.NowMs - beganMs;
+        followUp.PersistedMs = (followUp.PersistedMs ?? 0) + clock.NowMs - beganMs;
     }
 
-    private async ValueTask<bool> RunBlockingAsync(RaftEffect effect)
+    private async Task RefuseAsync(RefuseLeader refused, FollowUp followUp) => followUp.Lacking = await ReadHarmlessTailAsync(refused);
+
+    private async Task AnswerAsync(AnswerFetchSnapshot answer) =>
+        messenger.Respond(answer.Token, await disk.ComputeAsync(() => transfer.Read(answer.Response, answer.MaxBytes)));
+
+    private void Truncate(long end)
     {
-        switch (effect)
-        {
-            case DeleteSnapshotsAfter(var offset):
-                await disk.RunAsync(() => snapshots.DeleteDurablyAfter(offset));
-                return true;
-            case BeginSnapshotFetch begin:
-                await disk.RunAsync(() => transfer.Begin(begin.Id));
-                return true;
-            case AppendSnapshotPiece piece:
-                await disk.RunAsync(() => transfer.Append(piece));
-                return true;
-            case AnswerFetchSnapshot answer:
-                messenger.Respond(answer.Token, await disk.ComputeAsync(() => transfer.Read(answer.Response, answer.MaxBytes)));
-                return true;
-            default:
-                return false;
-        }
+        // Only the log of another history ends within a batch.
+        if (BatchAt(end) is { IsEmpty: false } batch && new RecordBatchHeader(batch.Span).BaseOffset < end)
+            throw Refusal(new MetadataTail(log, new RefuseLeader(core.LeaderId, end) { MayLackMore = true }));
+        log.TruncateTo(end);
     }
 
-    private void Run(RaftEffect effect)
+    private void SetHighWatermark(long offset)
     {
-        switch (effect)
-        {
-            case AppendControlBatch batch:
-                Append(batch);
-                break;
-            case ProposeControlBatch proposed:
-                accumulator.AppendControl(proposed.Epoch, proposed.Records);
-                break;
-            case FlushLog:
-                log.RequestFlush();
-                break;
-            case HighWatermarkMoved moved:
-                highWatermark = moved.HighWatermark;
-                log.SetHighWatermark(highWatermark);
-                break;
-            case LeaderChanged change:
-                bool isGained = change.EpochStartOffset >= 0;
-                transitions.Add(
-                    new LeaderTransition(change.LeaderId, change.Epoch, isGained ? change.EpochStartOffset + 1 : highWatermark, isGained)
-                );
-                break;
-            // The accumulator opens with the first batch of the epoch.
-            case RoleChanged { Role: RaftRole.Leader }:
-                break;
-            case RoleChanged other:
-                accumulator.Close(other.Epoch);
-                break;
-            case AppendFetched fetched:
-                log.Append(fetched.Records.Bytes);
-                break;
-            // Only the log of another history ends within a batch.
-            case TruncateLog(var end) when BatchAt(end) is { IsEmpty: false } batch && new RecordBatchHeader(batch.Span).BaseOffset < end:
-                throw Refusal(new MetadataTail(log, new RefuseLeader(core.LeaderId, end) { MayLackMore = true }));
-            case TruncateLog truncate:
-                log.TruncateTo(truncate.EndOffset);
-                break;
-            case RefuseSecondQuorum second:
-                throw new MetadataLogCorruptException(
+        highWatermark = offset;
+        log.SetHighWatermark(offset);
+    }
+
+    private void AddTransition(LeaderChanged change)
+    {
+        bool isGained = change.EpochStartOffset >= 0;
+        transitions.Add(new LeaderTransition(change.LeaderId, change.Epoch, isGained ? change.EpochStartOffset + 1 : highWatermark, isGained));
+    }
+
+    private MetadataLogCorruptException Refusal(RefuseSecondQuorum second) =>
+                new(
                     snapshots.Folder,
                     $"two quorums have this cluster id: this node is the only voter of one, and {second.Evidence}. "
                         + "--standalone is for the first start of a cluster only, and so is "
                         + "--initial-controllers. Find out which side has the data, and empty only the other. Format its nodes with "
                         + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
                 );
-            case SendRequest sent:
-                messenger.Send(sent with { Request = messenger.History.Outgoing(sent.Request) });
-                break;
-            case SendResponse sent:
-                messenger.Respond(sent.Token, sent.Response);
-                break;
-            case AnswerFetch answer:
-                messenger.Respond(answer.Token, Read(answer));
-                break;
-            default:
-                throw new InvariantViolationException($"unknown effect {effect.GetType().Name}");
-        }
-    }
 
     private async Task<MetadataTail> ReadHarmlessTailAsync(RefuseLeader refused)
     {
@@ -237,5 +209,16 @@ internal sealed class RaftEffectExecutor(
         long baseOffset = accumulator.Open(batch.Epoch, log.EndOffset, batch.Records.Length);
         Invariant.That(baseOffset == batch.BaseOffset);
         log.Append(ControlRecordCodec.Encode(baseOffset, batch.Epoch, clock.UtcMs, batch.Records));
+    }
+
+    /// <summary>Represents what the core is told after a list of effects. It must not be called before all of them are performed.</summary>
+    private sealed class FollowUp
+    {
+        /// <summary>Gets or sets how long the writes of the election state took.</summary>
+        public long? PersistedMs { get; set; }
+
+        public OffsetAndEpoch? Snapshot { get; set; }
+
+        public MetadataTail? Lacking { get; set; }
     }
 }

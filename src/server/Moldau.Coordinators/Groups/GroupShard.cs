@@ -121,31 +121,7 @@ public sealed class GroupShard : ICoordinatorShard
     }
 
     /// <inheritdoc/>
-    public CoordinatorResult OnTimer(long nowMs, TimerKey timer)
-    {
-        var result = new CoordinatorResult(nowMs);
-        if (timer is EarlyExpirationTimer)
-        {
-            expiry.ExpireEarly(result);
-            return result;
-        }
-
-        if (timer is ExpirationTimer)
-        {
-            expiry.Expire(result);
-            result.SetTimer(timer, config.OffsetsRetentionCheckIntervalMs);
-            return result;
-        }
-
-        foreach (IGroupProtocol protocol in directory.Protocols)
-        {
-            if (protocol.OnTimer(timer, result))
-                return result;
-        }
-
-        Invariant.That(false, "every kind of timer is known");
-        return result;
-    }
+    public CoordinatorResult OnTimer(long nowMs, TimerKey timer) => CoordinatorResult.Of(nowMs, OperationOf((GroupTimer)timer));
 
     /// <summary>Handles ListGroups for this shard. Answered with a <see cref="ShardListing"/>.</summary>
     public CoordinatorResult ListGroups(long nowMs, IReadOnlyList<string> statesFilter, IReadOnlyList<string> typesFilter, ReplyToken token)
@@ -215,4 +191,28 @@ public sealed class GroupShard : ICoordinatorShard
     /// few replicas may be in sync for hours.
     /// </summary>
     private static bool IsLate(ErrorCode error) => error == ErrorCode.CoordinatorNotAvailable;
+
+    private Action<CoordinatorResult> OperationOf(GroupTimer timer) =>
+        timer switch
+        {
+            EarlyExpirationTimer => expiry.ExpireEarly,
+            ExpirationTimer due => result => ExpireOffsets(due, result),
+            SessionTimer due => result => Classic.OnTimer(due, result),
+            JoinTimer due => result => Classic.OnTimer(due, result),
+            SyncTimer due => result => Classic.OnTimer(due, result),
+            MemberSessionTimer due => result => Consumer.Expire(due.GroupId, due.MemberId, due, result),
+            RejoinTimer due => result => Consumer.Expire(due.GroupId, due.MemberId, due, result),
+            AssignmentTimer due => result => Consumer.Expire(due.GroupId, due.MemberId, due, result),
+            RevocationTimer due => result => Consumer.OnTimer(due, result),
+            ShareSessionTimer due => result => Share.OnTimer(due, result),
+            StreamsSessionTimer due => result => Streams.Expire(due.GroupId, due.MemberId, due, result),
+            TaskRevocationTimer due => result => Streams.OnTimer(due, result),
+            FirstAssignmentTimer due => result => Streams.OnTimer(due, result),
+        };
+
+    private void ExpireOffsets(ExpirationTimer timer, CoordinatorResult result)
+    {
+        expiry.Expire(result);
+        result.SetTimer(timer, config.OffsetsRetentionCheckIntervalMs);
+    }
 }

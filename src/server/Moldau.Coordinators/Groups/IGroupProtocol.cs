@@ -31,9 +31,6 @@ internal interface IGroupProtocol
     /// <summary>Answers all parked requests with NOT_COORDINATOR.</summary>
     void OnUnloaded(CoordinatorResult result) { }
 
-    /// <summary>Handles a timer. Returns false if it belongs to another protocol.</summary>
-    bool OnTimer(TimerKey timer, CoordinatorResult result);
-
     /// <summary>Reacts to a change of the metadata.</summary>
     void OnClusterChanged(ClusterChange change, CoordinatorResult result) { }
 }

@@ -3,7 +3,7 @@ namespace Moldau.Coordinators.Patterns;
 /// <summary>
 /// Represents a part of a parsed pattern. Captures and lazy repetitions leave no trace: they do not change whether a whole text matches.
 /// </summary>
-internal abstract record PatternNode;
+internal closed record PatternNode;
 
 /// <summary>Matches one character.</summary>
 internal sealed record CharacterNode(CharacterSet Set) : PatternNode;

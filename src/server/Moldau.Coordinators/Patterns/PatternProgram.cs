@@ -40,24 +40,21 @@ internal sealed class PatternProgram
         // Counts nodes, not instructions: repetitions of the empty text take time too.
         if (++size > MaxSize)
             throw new PatternException("the pattern is too large with all repetitions written out: use smaller counts, or '*' and '+'");
-        switch (node)
+        return node switch
         {
-            case CharacterNode { Set.Single: { } character }:
-                return Add(Operation.Character, next, character);
-            case CharacterNode characters:
-                return Add(Operation.Set, next, IndexOf(characters.Set));
-            case PositionNode position:
-                return Add(Operation.Position, next, (int)position.Position);
-            case SequenceNode sequence:
-                return sequence.Items.Reverse().Aggregate(next, (following, item) => Add(item, following));
-            case AlternationNode alternation:
-                int[] choices = [.. alternation.Choices.Select(choice => Add(choice, next))];
-                return choices.Aggregate((first, second) => Add(Operation.Split, first, second));
-            case RepetitionNode repetition:
-                return AddRepetition(repetition, next);
-            default:
-                throw new InvalidOperationException($"unknown node {node}");
-        }
+            CharacterNode { Set.Single: { } character } => Add(Operation.Character, next, character),
+            CharacterNode characters => Add(Operation.Set, next, IndexOf(characters.Set)),
+            PositionNode position => Add(Operation.Position, next, (int)position.Position),
+            SequenceNode sequence => sequence.Items.Reverse().Aggregate(next, (following, item) => Add(item, following)),
+            AlternationNode alternation => AddAlternation(alternation, next),
+            RepetitionNode repetition => AddRepetition(repetition, next),
+        };
+    }
+
+    private int AddAlternation(AlternationNode alternation, int next)
+    {
+        int[] choices = [.. alternation.Choices.Select(choice => Add(choice, next))];
+        return choices.Aggregate((first, second) => Add(Operation.Split, first, second));
     }
 
     private int AddRepetition(RepetitionNode repetition, int next)

@@ -79,6 +79,14 @@ public sealed class CoordinatorResult(long nowMs)
     /// <param name="action">Called with the outcome, as an error that clients of a coordinator know, and the result to add to.</param>
     public void WhenCompleted(Action<ErrorCode, CoordinatorResult> action) => completion += action;
 
+    /// <summary>Returns the result that an operation fills.</summary>
+    internal static CoordinatorResult Of(long nowMs, Action<CoordinatorResult> operation)
+    {
+        var result = new CoordinatorResult(nowMs);
+        operation(result);
+        return result;
+    }
+
     /// <summary>Sets a timer, or moves the deadline of one that is set.</summary>
     public void SetTimer(TimerKey key, long delayMs) =>
         (timers ??= []).Add(new TimerCommand(key, NowMs + Math.Min(delayMs, Limits.TimerDelayMs)));

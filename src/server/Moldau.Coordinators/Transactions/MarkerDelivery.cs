@@ -245,4 +245,4 @@ internal sealed class MarkerDelivery(TransactionTable table, TransactionWaits wa
 }
 
 /// <summary>Repeats the markers of a transaction.</summary>
-internal sealed record MarkerTimer(string TransactionalId) : TimerKey;
+internal sealed record MarkerTimer(string TransactionalId) : TransactionTimer;

@@ -16,4 +16,4 @@ public enum MarkerHold
 }
 
 /// <summary>Ends a hold that nobody has released.</summary>
-internal sealed record MarkerHoldTimer : TimerKey;
+internal sealed record MarkerHoldTimer : TransactionTimer;

@@ -82,32 +82,15 @@ public sealed class TransactionShard : ICoordinatorShard
     }
 
     /// <inheritdoc/>
-    public CoordinatorResult OnTimer(long nowMs, TimerKey timer)
-    {
-        var result = new CoordinatorResult(nowMs);
-        switch (timer)
+    public CoordinatorResult OnTimer(long nowMs, TimerKey timer) =>
+        (TransactionTimer)timer switch
         {
-            case MarkerTimer due:
-                markers.Retry(due.TransactionalId, result);
-                break;
-            case WaitTimer due:
-                waits.GiveUp(due.Token, result);
-                break;
-            case MarkerHoldTimer:
-                return markers.Release(nowMs, null, out _);
-            case TransactionTimeoutTimer:
-                timeouts.AbortOverdue(result);
-                break;
-            case IdExpirationTimer:
-                timeouts.DeleteExpired(result);
-                break;
-            default:
-                Invariant.That(false, "every kind of timer is known");
-                break;
-        }
-
-        return result;
-    }
+            MarkerTimer due => CoordinatorResult.Of(nowMs, result => markers.Retry(due.TransactionalId, result)),
+            WaitTimer due => CoordinatorResult.Of(nowMs, result => waits.GiveUp(due.Token, result)),
+            MarkerHoldTimer => markers.Release(nowMs, null, out _),
+            TransactionTimeoutTimer => CoordinatorResult.Of(nowMs, timeouts.AbortOverdue),
+            IdExpirationTimer => CoordinatorResult.Of(nowMs, timeouts.DeleteExpired),
+        };
 
     /// <summary>Returns the filters that name no state.</summary>
     public static IEnumerable<string> UnknownStates(IEnumerable<string> filters) => TransactionListing.UnknownStates(filters);

@@ -51,7 +51,7 @@ internal sealed class TransactionTimeouts(TransactionConfig config, TransactionT
 }
 
 /// <summary>Checks for transactions that take too long.</summary>
-internal sealed record TransactionTimeoutTimer : TimerKey;
+internal sealed record TransactionTimeoutTimer : TransactionTimer;
 
 /// <summary>Checks for transactional ids that are not used any more.</summary>
-internal sealed record IdExpirationTimer : TimerKey;
+internal sealed record IdExpirationTimer : TransactionTimer;

@@ -65,4 +65,4 @@ internal sealed class TransactionWaits(TransactionTable table)
 }
 
 /// <summary>Ends a wait of <see cref="TransactionWaits"/>.</summary>
-internal sealed record WaitTimer(ReplyToken Token) : TimerKey;
+internal sealed record WaitTimer(ReplyToken Token) : TransactionTimer;

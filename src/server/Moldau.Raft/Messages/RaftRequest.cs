@@ -6,7 +6,7 @@ namespace Moldau.Raft;
 /// <summary>
 /// A request between replicas of the metadata log, with the fields that the core needs. Cluster id and topic are checked during decoding.
 /// </summary>
-public abstract record RaftRequest;
+public closed record RaftRequest;
 
 /// <summary>Requests a vote (KIP-595), or asks whether a vote would be granted (pre-vote, KIP-996).</summary>
 /// <param name="Voter">The addressed voter; null before version 1.</param>

@@ -10,7 +10,7 @@ namespace Moldau.Raft;
 /// <param name="Error">The error code.</param>
 /// <param name="LeaderId">The leader that the sender knows; -1 for none.</param>
 /// <param name="Epoch">The epoch of the sender.</param>
-public abstract record RaftResponse(ErrorCode Error, int LeaderId, int Epoch)
+public closed record RaftResponse(ErrorCode Error, int LeaderId, int Epoch)
 {
     /// <summary>Gets the endpoints of the leader. Empty if they are not specified or the endpoints in the voter set apply.</summary>
     public IReadOnlyList<VoterEndpoint> LeaderEndpoints { get; init; } = [];

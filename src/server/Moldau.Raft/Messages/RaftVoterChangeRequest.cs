@@ -1,7 +1,7 @@
 namespace Moldau.Raft;
 
 /// <summary>Asks the leader to change the voter set or kraft.version (KIP-853).</summary>
-public abstract record RaftVoterChangeRequest : RaftRequest;
+public closed record RaftVoterChangeRequest : RaftRequest;
 
 /// <summary>Adds a voter. The leader asks the voter itself for the versions that it supports.</summary>
 /// <param name="Voter">The voter with its endpoints.</param>

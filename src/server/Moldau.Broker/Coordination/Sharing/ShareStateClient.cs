@@ -116,7 +116,7 @@ internal sealed class ShareStateClient(
             ReadShareState => new ReadExchange(),
             WriteShareState => new WriteExchange(),
             DeleteShareState => new DeleteExchange(),
-            _ => new SummaryExchange(),
+            SummarizeShareState => new SummaryExchange(),
         };
 
     // The coordinator may learn of a new topic later than this node.

@@ -16,40 +16,28 @@ internal static class RaftExchange
     /// <param name="clusterId">The cluster id.</param>
     /// <param name="listener">The name of the listener that the connection leads to. Endpoints in responses belong to it.</param>
     /// <exception cref="RequestRefusedException">The replica has refused the request as a whole.</exception>
-    public static async Task<RaftResponse?> RunAsync(KafkaConnection connection, RaftRequest request, string? clusterId, string listener)
-    {
-        switch (request)
+    public static async Task<RaftResponse?> RunAsync(KafkaConnection connection, RaftRequest request, string? clusterId, string listener) =>
+        request switch
         {
-            case RaftVoteRequest vote:
-                return VoteMessages.Read(Accepted(await connection.SendAsync(VoteMessages.Write(vote, clusterId))), listener);
-            case RaftBeginEpochRequest begin:
-                return BeginEpochMessages.Read(Accepted(await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId))), listener);
-            case RaftEndEpochRequest end:
-                return EndEpochMessages.Read(Accepted(await connection.SendAsync(EndEpochMessages.Write(end, clusterId))), listener);
-            case RaftFetchRequest fetch:
-                return FetchMessages.Read(Accepted(await connection.SendAsync(FetchMessages.Write(fetch, clusterId))), listener);
-            case RaftFetchSnapshotRequest fetch:
-                return FetchSnapshotMessages.Read(
+            RaftVoteRequest vote => VoteMessages.Read(Accepted(await connection.SendAsync(VoteMessages.Write(vote, clusterId))), listener),
+            RaftBeginEpochRequest begin => BeginEpochMessages.Read(Accepted(await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId))), listener),
+            RaftEndEpochRequest end => EndEpochMessages.Read(Accepted(await connection.SendAsync(EndEpochMessages.Write(end, clusterId))), listener),
+            RaftFetchRequest fetch => FetchMessages.Read(Accepted(await connection.SendAsync(FetchMessages.Write(fetch, clusterId))), listener),
+            RaftFetchSnapshotRequest fetch => FetchSnapshotMessages.Read(
                     Accepted(await connection.SendAsync(FetchSnapshotMessages.Write(fetch, clusterId))),
                     listener
-                );
-            case RaftAddVoterRequest add:
-                return VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(add, clusterId)));
-            case RaftRemoveVoterRequest remove:
-                return VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(remove, clusterId)));
-            case RaftUpdateVoterRequest update:
-                return VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(update, clusterId)), update, listener);
-            case RaftVersionsRequest:
-                return VoterChangeMessages.Read(
+                ),
+            RaftAddVoterRequest add => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(add, clusterId))),
+            RaftRemoveVoterRequest remove => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(remove, clusterId))),
+            RaftUpdateVoterRequest update => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(update, clusterId)), update, listener),
+            RaftVersionsRequest => VoterChangeMessages.Read(
                     await connection.SendAsync(
                         VoterChangeMessages.AskVersions(),
                         version: connection.VersionOf(ApiKey.ApiVersions, VoterChangeMessages.HighestApiVersions)
                     )
-                );
-            default:
-                throw new InvariantViolationException($"unknown request type {request.GetType().Name}");
-        }
-    }
+                ),
+            RaftUpgradeRequest => throw new InvariantViolationException("a node asks only its own replica for an upgrade"),
+        };
 
     /// <summary>Returns the response for a request that the replica does not support, if the core can continue without it.</summary>
     public static RaftResponse? Unsupported(RaftRequest request) =>

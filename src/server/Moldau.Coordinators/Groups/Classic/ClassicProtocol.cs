@@ -157,24 +157,21 @@ public sealed class ClassicProtocol : IGroupProtocol
         }
     }
 
-    bool IGroupProtocol.OnTimer(TimerKey timer, CoordinatorResult result)
+    internal void OnTimer(SessionTimer due, CoordinatorResult result)
     {
-        switch (timer)
-        {
-            case SessionTimer session:
-                if (Groups.Find(session.GroupId) is { } silent)
-                    rebalance.SessionTimerFired(silent, session.MemberId, result);
-                return true;
-            case JoinTimer due:
-                if (Groups.Find(due.GroupId) is { } joining)
-                    rebalance.JoinTimerFired(joining, result);
-                return true;
-            case SyncTimer due:
-                if (Groups.Find(due.GroupId) is { } syncing)
-                    rebalance.SyncTimerFired(syncing, result);
-                return true;
-            default:
-                return false;
-        }
+        if (Groups.Find(due.GroupId) is { } group)
+            rebalance.SessionTimerFired(group, due.MemberId, result);
+    }
+
+    internal void OnTimer(JoinTimer due, CoordinatorResult result)
+    {
+        if (Groups.Find(due.GroupId) is { } group)
+            rebalance.JoinTimerFired(group, result);
+    }
+
+    internal void OnTimer(SyncTimer due, CoordinatorResult result)
+    {
+        if (Groups.Find(due.GroupId) is { } group)
+            rebalance.SyncTimerFired(group, result);
     }
 }

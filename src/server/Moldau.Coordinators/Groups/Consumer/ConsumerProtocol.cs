@@ -90,26 +90,10 @@ public sealed class ConsumerProtocol : IGroupProtocol
 
     void IGroupProtocol.OnUnloaded(CoordinatorResult result) => rebalance.RefuseWaiting(ErrorCode.NotCoordinator, result);
 
-    bool IGroupProtocol.OnTimer(TimerKey timer, CoordinatorResult result)
+    internal void OnTimer(RevocationTimer due, CoordinatorResult result)
     {
-        switch (timer)
-        {
-            case MemberSessionTimer due:
-                Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            case RejoinTimer due:
-                Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            case AssignmentTimer due:
-                Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            case RevocationTimer due:
-                if (groups.Find(due.GroupId)?.Find(due.MemberId)?.Assignment.State == MemberState.UnrevokedPartitions)
-                    Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            default:
-                return false;
-        }
+        if (groups.Find(due.GroupId)?.Find(due.MemberId)?.Assignment.State == MemberState.UnrevokedPartitions)
+            Expire(due.GroupId, due.MemberId, due, result);
     }
 
     void IGroupProtocol.OnClusterChanged(ClusterChange change, CoordinatorResult result)
@@ -147,7 +131,7 @@ public sealed class ConsumerProtocol : IGroupProtocol
     private int SessionTimeoutMs(ConsumerGroup group, ConsumerMember member) =>
         member.Metadata.ClassicMemberMetadata?.SessionTimeoutMs ?? config.Consumers.Of(group.GroupId).SessionTimeoutMs;
 
-    private void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
+    internal void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
         groups.Expire(groupId, memberId, timer, result, (draft, group) =>
             migration.Remove(draft, group, [CauseOf(timer, group, group.Find(memberId)!)])
         );

@@ -213,4 +213,4 @@ internal sealed class ShareHeartbeat(
 }
 
 /// <summary>Fires when a member of a share group has not sent a heartbeat for its session timeout.</summary>
-internal sealed record ShareSessionTimer(string GroupId, string MemberId) : TimerKey;
+internal sealed record ShareSessionTimer(string GroupId, string MemberId) : GroupTimer;

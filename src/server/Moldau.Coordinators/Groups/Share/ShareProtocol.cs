@@ -53,10 +53,8 @@ public sealed class ShareProtocol : IGroupProtocol
         }
     }
 
-    bool IGroupProtocol.OnTimer(TimerKey timer, CoordinatorResult result)
+    internal void OnTimer(ShareSessionTimer session, CoordinatorResult result)
     {
-        if (timer is not ShareSessionTimer session)
-            return false;
         heartbeat.SessionEnded(session.GroupId, session.MemberId, result);
         // Tries again if the records cannot be written.
         if (result.Records.Count > 0)
@@ -64,10 +62,9 @@ public sealed class ShareProtocol : IGroupProtocol
                 (error, next) =>
                 {
                     if (error != ErrorCode.None)
-                        next.SetTimer(timer, config.Shares.Of(session.GroupId).SessionTimeoutMs);
+                        next.SetTimer(session, config.Shares.Of(session.GroupId).SessionTimeoutMs);
                 }
             );
-        return true;
     }
 
     // The share coordinator deletes the states of deleted topics itself.

@@ -73,24 +73,13 @@ public sealed class StreamsProtocol : IGroupProtocol
 
     void IGroupProtocol.OnUnloaded(CoordinatorResult result) => rebalance.RefuseWaiting(ErrorCode.NotCoordinator, result);
 
-    bool IGroupProtocol.OnTimer(TimerKey timer, CoordinatorResult result)
+    internal void OnTimer(TaskRevocationTimer due, CoordinatorResult result)
     {
-        switch (timer)
-        {
-            case StreamsSessionTimer due:
-                Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            case TaskRevocationTimer due:
-                if (groups.Find(due.GroupId)?.Find(due.MemberId)?.Tasks.Progress == TaskProgress.UnrevokedTasks)
-                    Expire(due.GroupId, due.MemberId, timer, result);
-                return true;
-            case FirstAssignmentTimer due:
-                rebalance.EndDelay(due.GroupId, result);
-                return true;
-            default:
-                return false;
-        }
+        if (groups.Find(due.GroupId)?.Find(due.MemberId)?.Tasks.Progress == TaskProgress.UnrevokedTasks)
+            Expire(due.GroupId, due.MemberId, due, result);
     }
+
+    internal void OnTimer(FirstAssignmentTimer due, CoordinatorResult result) => rebalance.EndDelay(due.GroupId, result);
 
     void IGroupProtocol.OnClusterChanged(ClusterChange change, CoordinatorResult result)
     {
@@ -104,7 +93,7 @@ public sealed class StreamsProtocol : IGroupProtocol
         }
     }
 
-    private void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
+    internal void Expire(string groupId, string memberId, TimerKey timer, CoordinatorResult result) =>
         groups.Expire(groupId, memberId, timer, result, (draft, group) =>
         {
             StreamsMember member = group.Find(memberId)!;

@@ -20,7 +20,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
                 ReadShareState read => Read(read),
                 WriteShareState write => Write(write),
                 DeleteShareState => Delete(request.Key),
-                _ => new ShareStateAnswer(ErrorCode.None, Find(request.Key) ?? ShareState.None),
+                SummarizeShareState => new ShareStateAnswer(ErrorCode.None, Find(request.Key) ?? ShareState.None),
             };
 
     private ShareState? Find(SharePartitionKey key) => changed.TryGetValue(key, out ShareState? state) ? state : table.Find(key);

@@ -6,7 +6,7 @@ namespace Moldau.Coordinators.Sharing.State;
 
 /// <summary>Represents a request to the share coordinator about one share partition.</summary>
 /// <param name="Key">The share partition.</param>
-public abstract record ShareStateRequest(SharePartitionKey Key);
+public closed record ShareStateRequest(SharePartitionKey Key);
 
 /// <summary>Begins a new state: when a group subscribes to a topic, and when its offsets are changed.</summary>
 /// <param name="Key">The share partition.</param>

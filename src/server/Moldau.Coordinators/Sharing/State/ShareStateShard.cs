@@ -65,18 +65,13 @@ public sealed class ShareStateShard : ICoordinatorShard
     public CoordinatorResult OnTimer(long nowMs, TimerKey timer)
     {
         var result = new CoordinatorResult(nowMs) { IsAtomic = false };
-        if (timer is ColdSnapshotTimer)
+        (Action<CoordinatorResult> run, long intervalMs) = (ShareStateTimer)timer switch
         {
-            WriteColdSnapshots(result);
-            result.SetTimer(timer, config.ColdSnapshotIntervalMs);
-        }
-        else
-        {
-            Invariant.That(timer is PruneTimer);
-            Prune(result);
-            result.SetTimer(timer, config.PruneIntervalMs);
-        }
-
+            ColdSnapshotTimer => ((Action<CoordinatorResult>)WriteColdSnapshots, config.ColdSnapshotIntervalMs),
+            PruneTimer => (Prune, config.PruneIntervalMs),
+        };
+        run(result);
+        result.SetTimer(timer, intervalMs);
         return result;
     }
 
@@ -129,9 +124,11 @@ public sealed class ShareStateShard : ICoordinatorShard
         return new CoordinatorResult(nowMs);
     }
 
-    private sealed record ColdSnapshotTimer : TimerKey;
+    private closed record ShareStateTimer : TimerKey;
 
-    private sealed record PruneTimer : TimerKey;
+    private sealed record ColdSnapshotTimer : ShareStateTimer;
+
+    private sealed record PruneTimer : ShareStateTimer;
 }
 
 /// <summary>Deletes records of the shard's own partition. Answered with whether there is still a partition.</summary>
