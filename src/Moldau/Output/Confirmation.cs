@@ -9,8 +9,8 @@ internal static class Confirmation
 {
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Start without asking." };
 
-    /// <summary>The option for a <see cref="ConsentCode"/>. Earlier releases had the second name for restores.</summary>
-    public static readonly Option<string?> Consent = new(ConsentCode.Option, "--accept-loss")
+    /// <summary>The option for a <see cref="ConsentCode"/>.</summary>
+    public static readonly Option<string?> Consent = new(ConsentCode.Option)
     {
         Description = "Accept what the plan loses or risks, but only if the plan and the cluster are those that have shown this code.",
         HelpName = "CODE",

@@ -26,7 +26,7 @@ internal sealed record ReturnPlan(string ClusterId, string? Owner, string? Saved
     public string Former { get; init; } = "";
 
     /// <summary>Gets the id with which the operator accepts that loss, or a cluster that the store does not know.</summary>
-    public string Id => ConsentCode.Of(ConsentForm.Plan, ClusterId, Owner, Saved, LostTopics);
+    public string Id => ConsentCode.Of(ClusterId, Owner, Saved, LostTopics);
 
     /// <summary>Gets whether there is nothing to do.</summary>
     public bool IsEmpty => Owner == ClusterId && !EndsHistory;

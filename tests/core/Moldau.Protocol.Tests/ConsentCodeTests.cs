@@ -5,9 +5,8 @@ public sealed class ConsentCodeTests
     [Fact]
     public void Codes_have_the_released_forms()
     {
-        Assert.Equal("0fb5fdc3958b", ConsentCode.Of(ConsentForm.Plan, "cluster", null, "facts"));
-        Assert.Equal("plan-0fb5fdc3958b7044", ConsentCode.Of(ConsentForm.Resources, "cluster", "", "facts"));
-        Assert.Equal("e3069283", ConsentCode.Of(ConsentForm.Incident, "123456789"));
+        Assert.Equal("plan-0fb5fdc3958b7044", ConsentCode.Of("cluster", "", "facts"));
+        Assert.Equal("e3069283", ConsentCode.OfIncident("123456789"));
     }
 
     [Theory]

@@ -256,7 +256,7 @@ public sealed class RestoreTests : IAsyncDisposable
 
         Finished refused = await RunAsync(node, null, "topic", "restore", "lines", "--json");
         string plan = JsonElement.Parse(refused.Output)[0].GetProperty("plan").GetProperty("id").GetString()!;
-        Finished restore = await RunAsync(node, null, "topic", "restore", "lines", "--accept-loss", plan);
+        Finished restore = await RunAsync(node, null, "topic", "restore", "lines", "--consent", plan);
 
         Assert.Equal((1, 1), (refused.ExitCode, restore.ExitCode));
         Assert.Contains("is incomplete. lines-0 lacks the offsets 0 to 1", restore.Errors, StringComparison.Ordinal);

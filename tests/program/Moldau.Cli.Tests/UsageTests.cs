@@ -51,7 +51,6 @@ public sealed class UsageTests(MoldauCli cli)
     [InlineData("token", "create", "--max-hours", "-1")]
     [InlineData("produce", "any", "--batch-size", "65M")]
     [InlineData("start", "--listen", "here")]
-    [InlineData("protocol", "verify", "/there/is/no/such/folder")]
     public async Task An_invalid_command_line_exits_with_2_and_a_reason(params string[] arguments)
     {
         Finished run = await cli.RunAsync(arguments);

@@ -13,7 +13,6 @@ internal static class ClusterDescribeCommand
     public static Command Create()
     {
         var command = new Command("describe", "Show the cluster id and the brokers.");
-        command.Aliases.Add("brokers");
         return Session.SetAction(command, RunAsync).WithExamples("moldau cluster describe");
     }
 

@@ -9,6 +9,5 @@ internal static class ProtocolCommand
         new Command("protocol", "Inspect the implementation of Kafka's wire protocol. For developers.")
         {
             ProtocolDumpCommand.Create(),
-            ProtocolVerifyCommand.Create(),
         }.WithExamples("moldau protocol dump | jq '.[].name'");
 }

@@ -188,14 +188,6 @@ public sealed class Producer : IProducer, IAsyncDisposable
         return WaitForTurnAsync(topic, bytes, written, cancellation);
     }
 
-    /// <summary>Appends a record to the buffer, as <see cref="EnqueueAsync"/> does.</summary>
-    [Obsolete(
-        "SendAsync returns before the record is sent. Use EnqueueAsync, which does the same, or ProduceAsync, which waits until the record is in the log.",
-        DiagnosticId = "MOLDAU101"
-    )]
-    public ValueTask<Delivery> SendAsync(in ProducerRecord record, CancellationToken cancellation = default) =>
-        EnqueueAsync(record, cancellation);
-
     /// <summary>
     /// Sends a record and waits for its delivery. To send many records, use <see cref="EnqueueAsync"/>, which fills batches.
     /// </summary>

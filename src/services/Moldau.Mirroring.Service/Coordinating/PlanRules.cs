@@ -40,7 +40,7 @@ internal static class PlanRules
                 select FormattableString.Invariant($"{topic.Status.Id} {topic.Step} {partition.Partition} {partition.Stop!.Kind} {offset}");
         if (order.OffsetGap > 0)
             parts = parts.Append(FormattableString.Invariant($"gap {order.OffsetGap}"));
-        return ConsentCode.Of(ConsentForm.Plan, [clusterId, mirror.Id, order.Action.ToString(), .. parts]);
+        return ConsentCode.Of([clusterId, mirror.Id, order.Action.ToString(), .. parts]);
     }
 
     /// <summary>Returns why a partition is not ready for a promotion; null if it is.</summary>

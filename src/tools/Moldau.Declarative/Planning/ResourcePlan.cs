@@ -46,7 +46,7 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
                     Risks = [],
                 }
                 select $"{change.Id} {ToJson(ordered).ToJsonString()} {change.Risks.Count}";
-            return ConsentCode.Of(ConsentForm.Resources, changes.Order(StringComparer.Ordinal).Prepend(clusterId));
+            return ConsentCode.Of(changes.Order(StringComparer.Ordinal).Prepend(clusterId));
         }
     }
 

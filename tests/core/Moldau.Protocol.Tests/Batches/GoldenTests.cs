@@ -1,6 +1,5 @@
 using Moldau.Processes;
-using Moldau.Protocol.Batches.Golden;
-using Moldau.Protocol.Golden;
+using Moldau.Protocol.Tests.GoldenFiles;
 
 namespace Moldau.Protocol.Tests.Batches;
 

@@ -1,5 +1,5 @@
 using Moldau.Processes;
-using Moldau.Protocol.Golden;
+using Moldau.Protocol.Tests.GoldenFiles;
 
 namespace Moldau.Protocol.Tests.Messages;
 

@@ -1,4 +1,4 @@
-using Moldau.Protocol.Golden;
+using Moldau.Protocol.Tests.GoldenFiles;
 
 namespace Moldau.Protocol.Tests.Messages;
 

@@ -42,9 +42,7 @@ internal sealed record RestorePlan(string ClusterId, string Chosen, string Resul
                     $"{each.Kind} {each.Topic} {each.Partition} {each.From} {(each.Kind == ShortfallKind.Damaged ? each.To : null)}"
                 )
             );
-            return ConsentCode.Of(
-                ConsentForm.Plan,
-                ClusterId,
+            return ConsentCode.Of(ClusterId,
                 $"{TopicId}",
                 PointMs.ToString(CultureInfo.InvariantCulture),
                 Result,

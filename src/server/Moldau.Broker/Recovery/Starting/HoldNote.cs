@@ -16,7 +16,7 @@ internal readonly record struct HoldNote(Hold Hold, string Code)
     public static HoldNote Of(ReplicaMark mark) =>
         mark.Note?.Split('-') is [var awaited, var code]
             ? new(awaited == Replicas ? Hold.ForReplicas : Hold.ForOperator, code)
-            : new(Hold.ForOperator, ConsentCode.Of(ConsentForm.Incident, $"{mark.Note}"));
+            : new(Hold.ForOperator, ConsentCode.OfIncident($"{mark.Note}"));
 
     public override string ToString() => $"{(Hold == Hold.ForReplicas ? Replicas : Operator)}-{Code}";
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Protocol.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Checks golden cases of messages with their framing: request and response headers, and the headers of record values.</summary>
 internal static class GoldenFrame

@@ -1,14 +1,14 @@
+using Moldau.Protocol.Batches;
 using System.Text.Json;
-using Moldau.Protocol.Golden;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>
 /// Runs golden files of record batches: <c>batches.jsonl</c> has decoded batches, <c>bad-batches.jsonl</c> and <c>compression.jsonl</c>
 /// have unusual batches with the result of reading and of producing them in Kafka. Each line is one case, which fails at the first
 /// difference. A result that is stricter than Kafka's by one of the rules of <see cref="StricterRule"/> counts as right.
 /// </summary>
-public sealed class BatchGoldenVerifier
+internal sealed class BatchGoldenVerifier
 {
     private const string Decoded = "batches.jsonl";
 

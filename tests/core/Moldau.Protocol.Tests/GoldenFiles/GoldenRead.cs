@@ -1,6 +1,7 @@
+using Moldau.Protocol.Batches;
 using System.Text.Json;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>
 /// Compares the result of reading unusual bytes with a golden <c>read</c> object. Reads in three passes, as the recording did, so that an

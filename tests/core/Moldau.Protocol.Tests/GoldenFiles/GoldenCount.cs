@@ -1,8 +1,8 @@
-namespace Moldau.Protocol.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Results of the golden cases of one file.</summary>
 /// <param name="file">Name of the file.</param>
-public sealed class GoldenCount(string file)
+internal sealed class GoldenCount(string file)
 {
     private readonly List<string> faults = [];
 
@@ -50,7 +50,7 @@ public sealed class GoldenCount(string file)
 
 /// <summary>Results of the golden cases of a folder.</summary>
 /// <param name="Files">The results of each file.</param>
-public sealed record GoldenReport(IReadOnlyList<GoldenCount> Files)
+internal sealed record GoldenReport(IReadOnlyList<GoldenCount> Files)
 {
     /// <summary>Gets the number of right cases in all files.</summary>
     public int Right => Files.Sum(file => file.Right);

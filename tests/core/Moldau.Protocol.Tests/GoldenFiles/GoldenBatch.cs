@@ -1,7 +1,8 @@
+using Moldau.Protocol.Batches;
 using System.Text.Json;
 using Moldau.Protocol.Compression;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>
 /// Compares decoded batches with their golden description, and the output of the builder for the same records with the original bytes.

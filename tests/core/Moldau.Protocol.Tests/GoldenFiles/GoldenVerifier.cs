@@ -1,16 +1,16 @@
 using System.IO.Compression;
 using System.Text.Json;
 
-namespace Moldau.Protocol.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Checks a file of golden cases and counts the results.</summary>
-public delegate void GoldenFileCheck(TextReader lines, GoldenCount count);
+internal delegate void GoldenFileCheck(TextReader lines, GoldenCount count);
 
 /// <summary>
 /// Runs golden cases, one JSON object per line: encoded messages, whole frames, messages that cannot be written, and corrupt bytes.
 /// Files are plain (<c>.jsonl</c>) or gzipped (<c>.jsonl.gz</c>) and are read as streams.
 /// </summary>
-public sealed class GoldenVerifier
+internal sealed class GoldenVerifier
 {
     /// <summary>Gets the checks for files in other formats, by file name without <c>.gz</c>.</summary>
     public IDictionary<string, GoldenFileCheck> FileChecks { get; } = new Dictionary<string, GoldenFileCheck>(StringComparer.Ordinal);

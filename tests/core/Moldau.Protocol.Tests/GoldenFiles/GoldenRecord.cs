@@ -1,7 +1,8 @@
+using Moldau.Protocol.Batches;
 using System.Security.Cryptography;
 using System.Text.Json;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Compares decoded records with their golden description.</summary>
 internal static class GoldenRecord

@@ -1,7 +1,8 @@
+using Moldau.Protocol.Batches;
 using System.Text.Json;
 using Moldau.Protocol.Compression;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Compares the validation result of a payload and the bytes to store with the recorded behaviour of a Kafka broker.</summary>
 internal static class GoldenProduce

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Protocol.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>
 /// Removes from a message's JSON form what the cases with corrupt bytes omit: fields of type <c>records</c> and unknown tagged fields.

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Protocol.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Checks one golden case. The properties of the JSON line determine the kind of case.</summary>
 internal static class GoldenCase

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Moldau.Protocol.Batches.Golden;
+namespace Moldau.Protocol.Tests.GoldenFiles;
 
 /// <summary>Compares values with the properties of a golden JSON object and keeps the first difference.</summary>
 internal sealed class Comparison(JsonElement expected)
