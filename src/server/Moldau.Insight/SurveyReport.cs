@@ -15,7 +15,7 @@ public sealed record SurveyReport
     /// <summary>Gets or sets whether the broker moves replicas automatically, and so would fill a drained broker again.</summary>
     public bool Balances { get; set; }
 
-    /// <summary>Gets or sets whether the controller gives the broker replicas of mirror topics. Older releases do not report it.</summary>
+    /// <summary>Gets or sets whether the controller gives the broker replicas of mirror topics. The plans of 0.3.0 read it.</summary>
     public bool ServesMirrors { get; set; }
 
     /// <summary>Gets or sets the brokers that cannot stop until another replica has caught up.</summary>

@@ -1,7 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Client.Admin;
 using Moldau.Insight;
-using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Mirroring.Service.Coordinating;
 using Moldau.Mirroring.Service.Sources;
@@ -41,7 +40,7 @@ internal sealed class UserRequests(MirrorHost host, Func<MirrorCoordinator?> cur
                 $"{caller.Principal} needs '{AclText.Of(needed)}' on the cluster"
             );
         if (request.Verb == MirrorVerb.Create)
-            CheckReleases(host.Image.Cluster);
+            ThrowIfAnyRunsKafka(host.Image.Cluster);
         if (host.StatePartition is not { } stateLog)
             return await WithoutStateLogAsync(stopped);
         if (TopicSettings.ModeOf(host.Image, ServiceTopics.Mirrors) != WriteMode.Mirror)
@@ -53,16 +52,14 @@ internal sealed class UserRequests(MirrorHost host, Func<MirrorCoordinator?> cur
         return await AnswerAsync(Loaded(current()));
     }
 
-    private static void CheckReleases(ClusterImage cluster)
+    private static void ThrowIfAnyRunsKafka(ClusterImage cluster)
     {
-        var nodes = cluster
-            .Brokers.Values.Select(static each => (each.Id, each.SupportedFeatures))
-            .Concat(cluster.Controllers.Values.Select(static each => (each.Id, each.SupportedFeatures)));
-        foreach ((int id, IReadOnlyDictionary<string, LevelRange> features) in nodes)
-        {
-            if (!features.TryGetValue(FeatureCatalog.MoldauVersion, out LevelRange levels) || levels.Max < FeatureCatalog.MoldauWithMirrors)
-                throw MirrorException.Invalid($"node {id} runs Apache Kafka or a release without mirrors; upgrade it, or unregister it");
-        }
+        IEnumerable<int> ofKafka = cluster
+            .Brokers.Values.Where(static each => !each.IsMoldau)
+            .Select(static each => each.Id)
+            .Concat(cluster.Controllers.Values.Where(static each => !each.IsMoldau).Select(static each => each.Id));
+        if (ofKafka.ToArray() is [var id, ..])
+            throw MirrorException.Invalid($"node {id} runs Apache Kafka, which has no mirrors; migrate it, or unregister it");
     }
 
     // Only a mirror creates the topic, or mirror topics whose state log was deleted.

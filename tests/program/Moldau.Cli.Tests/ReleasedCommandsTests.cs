@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Scripts written for the released program (commit 7739db3) must keep working: no command or option may be removed.</summary>
+/// <summary>Scripts for 0.3.0 must keep working. The list has its commands and options, without those that the upgrade notes name.</summary>
 public sealed class ReleasedCommandsTests
 {
     [Fact]

@@ -88,7 +88,7 @@ internal static class TopicRestoreCommand
             ? plan.FindObjection(session.Parsed.GetValue(Confirmation.Consent))
             : PointRules.ExplainFuture(wish.Time?.Ms ?? 0, session.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
-    // Returns the first answer with a plan or a refusal. Brokers of earlier releases, and those without a backup, give neither.
+    // Returns the first answer with a plan or a refusal. Brokers without a backup give neither.
     private static async Task<DescribeClusterResponse> AskAsync(Session session, Wish wish)
     {
         (DescribeClusterResponse? answer, KafkaException? failure) = (null, null);

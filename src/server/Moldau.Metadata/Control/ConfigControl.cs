@@ -203,13 +203,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         // Kafka accepts the key for these topics, and ignores it.
         if (TopicNames.IsInternal(topic) || topic == TopicNames.RemoteLogMetadata)
             return new ApiError(ErrorCode.InvalidConfig, $"The internal topic {topic} cannot have remote log storage.");
-        return state.Cluster.FindBelowMoldauLevel(FeatureCatalog.MoldauWithTiering) is { } older
-            ? new ApiError(
-                ErrorCode.InvalidConfig,
-                $"Broker {older.Id} runs a version of Moldau that does not serve topics with remote log storage. "
-                    + "Upgrade it, or unregister it if it is gone for good."
-            )
-            : ApiError.None;
+        return ApiError.None;
     }
 
     // Apache Kafka's controller cannot parse min.insync.replicas with whitespace around it, and fails when it elects a leader. Its brokers

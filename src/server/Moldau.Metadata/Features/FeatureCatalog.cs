@@ -61,26 +61,6 @@ public static class FeatureCatalog
     public const string MoldauVersion = "moldau.version";
 
     /// <summary>
-    /// The level of <see cref="MoldauVersion"/> with transactions, and consumer, share and streams groups. Nodes of level 1 announce the
-    /// same feature levels, but serve classic groups only.
-    /// </summary>
-    public const short MoldauWithTransactions = 2;
-
-    /// <summary>
-    /// The level of <see cref="MoldauVersion"/> with tiered storage. Earlier nodes leave the logs of tiered topics closed.
-    /// </summary>
-    public const short MoldauWithTiering = 3;
-
-    /// <summary>The level of <see cref="MoldauVersion"/> with mirrors. Earlier nodes let clients write to mirror topics.</summary>
-    public const short MoldauWithMirrors = 4;
-
-    /// <summary>
-    /// The level of <see cref="MoldauVersion"/> whose followers ask whether their leader's log may be of another history, and whose
-    /// controllers keep the session of a broker that waits for other replicas.
-    /// </summary>
-    public const short MoldauWithHistories = 5;
-
-    /// <summary>
     /// The level of <see cref="MoldauVersion"/> that this node announces. Its controllers enforce topic policies, its brokers validate
     /// schemas, and its share coordinators merge finished ranges.
     /// </summary>

@@ -71,11 +71,10 @@ public sealed record BrokerRegistration
     public bool IsMoldau => SupportedFeatures.ContainsKey(FeatureCatalog.MoldauVersion);
 
     /// <summary>Gets whether the broker knows the write mode of topics, so that it may have replicas of mirror topics.</summary>
-    public bool ServesMirrors => SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithMirrors;
+    public bool ServesMirrors => IsMoldau;
 
     /// <summary>Gets whether the broker compares its log with that of a leader which may be of another history.</summary>
-    public bool ComparesHistories =>
-        SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithHistories;
+    public bool ComparesHistories => IsMoldau;
 
     /// <summary>
     /// Returns whether a replica in a directory can be served. A replica that is not assigned to a directory yet can be; one in a lost

@@ -113,10 +113,7 @@ internal sealed record ClusterView(
     public bool Avoids(int broker) =>
         IsDemoted(broker)
         || Differences.Any(each => each.Broker == broker && each.IsProblem)
-        || (
-            Reports.GetValueOrDefault(broker) is not { ServesMirrors: true }
-            && Topics.Any(static each => each.Name == ServiceTopics.Mirrors)
-        );
+        || (!Reports.ContainsKey(broker) && Topics.Any(static each => each.Name == ServiceTopics.Mirrors));
 
     /// <summary>Returns the size of all replicas in log directories.</summary>
     public static long BytesIn(IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> directories) =>

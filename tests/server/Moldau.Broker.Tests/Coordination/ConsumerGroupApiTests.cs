@@ -102,7 +102,7 @@ public sealed class ConsumerGroupApiTests
         );
 
     [Fact]
-    public void Members_and_transactional_producers_wait_while_an_older_Moldau_broker_is_registered() =>
+    public void The_stored_registration_of_a_broker_with_a_low_level_keeps_no_member_waiting() =>
         AdminScenario.PlayApart(
             async (controller, broker) =>
             {
@@ -112,18 +112,6 @@ public sealed class ConsumerGroupApiTests
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await controller.Node.AskAsync(older, 4)).ErrorCode);
                 await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(1));
 
-                Assert.Equal(ErrorCode.CoordinatorNotAvailable, (ErrorCode)(await client.AskAsync(Joining("m"), 1)).ErrorCode);
-                var group = new GroupApiClient(client, "g");
-                FindCoordinatorResponse refused = await group.FindCoordinatorAsync(4, 1, "tx");
-                Assert.Equal(ErrorCode.CoordinatorNotAvailable, (ErrorCode)refused.Coordinators[0].ErrorCode);
-                Assert.StartsWith("broker 2 runs a version of Moldau", refused.Coordinators[0].ErrorMessage, StringComparison.Ordinal);
-                // Classic groups are served by all versions.
-                Assert.Equal(ErrorCode.None, (ErrorCode)(await group.FindCoordinatorAsync(0)).ErrorCode);
-
-                // Until its session has expired.
-                await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(10));
-                Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(new UnregisterBrokerRequest { BrokerId = 2 }, 0)).ErrorCode);
-                await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(1));
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(Joining("m"), 1)).ErrorCode);
             }
         );

@@ -16,8 +16,7 @@ public sealed class MirrorRulesTests
         Seal = $"{Mode}=sealed",
         Open = $"{Mode} moldau.mirror.source";
 
-    private const int Older = 3,
-        OfKafka = 4;
+    private const int OfKafka = 4;
 
     private readonly TestCluster cluster = new(configure: static options =>
         options with
@@ -28,7 +27,7 @@ public sealed class MirrorRulesTests
 
     public MirrorRulesTests()
     {
-        foreach ((int id, short? level) in new (int, short?)[] { (1, 4), (2, 4), (Older, 3), (OfKafka, null) })
+        foreach ((int id, short? level) in new (int, short?)[] { (1, 4), (2, 4), (OfKafka, null) })
         {
             Register(id, level);
             cluster.Heartbeat(id);
@@ -146,7 +145,7 @@ public sealed class MirrorRulesTests
     {
         Create("t", Mirrored, replicas: 2);
         Assert.Equal(ErrorCode.PolicyViolation, Grow(isByNode: false, 2, null));
-        Assert.Equal(ErrorCode.InvalidReplicaAssignment, Grow(isByNode: true, 2, [new() { BrokerIds = [1, Older] }]));
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, Grow(isByNode: true, 2, [new() { BrokerIds = [1, OfKafka] }]));
         Assert.Equal(ErrorCode.None, Grow(isByNode: true, 20, null));
         Assert.Equal([1, 2], cluster.Image.Topics.Find("t")!.Partitions.Values.SelectMany(static each => each.Replicas).Distinct().Order());
 
@@ -168,13 +167,11 @@ public sealed class MirrorRulesTests
         }
     }
 
-    [Theory]
-    [InlineData(Older)]
-    [InlineData(OfKafka)]
-    public void A_broker_without_mirrors_gets_no_replica_until_the_promotion(int broker)
+    [Fact]
+    public void A_broker_of_Apache_Kafka_gets_no_replica_until_the_promotion()
     {
         Assert.Contains("without mirrors do not count", Create("t", Mirrored, replicas: 3).Message, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.InvalidReplicaAssignment, Create("t", Mirrored, on: broker).Code);
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, Create("t", Mirrored, on: OfKafka).Code);
         Create("t", Mirrored, on: 1);
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, Move());
         Alter("t", Seal, isByNode: true);
@@ -186,25 +183,23 @@ public sealed class MirrorRulesTests
         {
             var request = new AlterPartitionReassignmentsRequest
             {
-                Topics = [new() { Name = "t", Partitions = [new() { Replicas = [broker] }] }],
+                Topics = [new() { Name = "t", Partitions = [new() { Replicas = [OfKafka] }] }],
             };
             return (ErrorCode)cluster.Run(cluster.Controller.AlterPartitionReassignments(request)).Responses[0].Partitions[0].ErrorCode;
         }
     }
 
-    [Theory]
-    [InlineData((short)3)]
-    [InlineData(null)]
-    public void A_broker_with_a_replica_of_a_mirror_topic_cannot_be_rolled_back(short? level)
+    [Fact]
+    public void A_broker_with_a_replica_of_a_mirror_topic_cannot_be_rolled_back_to_Apache_Kafka()
     {
         Create("t", Mirrored, on: 1);
-        ControllerResult<BrokerRegistrationResponse> refused = Register(1, level);
+        ControllerResult<BrokerRegistrationResponse> refused = Register(1, level: null);
         Assert.Equal(ErrorCode.UnsupportedVersion, (ErrorCode)refused.Response.ErrorCode);
         Assert.Contains("'t'", refused.Refusal, StringComparison.Ordinal);
-        Assert.Equal(0, Register(2, level).Response.ErrorCode);
+        Assert.Equal(0, Register(2, level: null).Response.ErrorCode);
         Alter("t", Seal, isByNode: true);
         Alter("t", Open, isByNode: true);
-        Assert.Equal(0, Register(1, level).Response.ErrorCode);
+        Assert.Equal(0, Register(1, level: null).Response.ErrorCode);
     }
 
     // A name without a value is deleted.

@@ -95,19 +95,15 @@ public sealed class TieredTopicRulesTests
         Assert.Equal("log.local.retention.ms", CrossChecks.Objection(new ConfigLayers(Parse($"{Enabled} {settings}")))?.Key);
     }
 
-    [Theory]
-    [InlineData(FeatureCatalog.MoldauWithTransactions, ErrorCode.InvalidConfig)]
-    [InlineData(FeatureCatalog.MoldauWithTiering, ErrorCode.None)]
-    public void No_topic_becomes_tiered_while_an_older_Moldau_broker_is_registered(short level, ErrorCode expected)
+    [Fact]
+    public void The_stored_registration_of_a_broker_with_a_low_level_stops_nothing()
     {
-        Create(cluster, "earlier", Tiered);
         Create(cluster, "t", "retention.ms=5");
         BrokerRegistrationRequest request = cluster.Registration(2);
-        request.Features.Add(new() { Name = FeatureCatalog.MoldauVersion, MaxSupportedVersion = level });
+        request.Features.Add(new() { Name = FeatureCatalog.MoldauVersion, MaxSupportedVersion = 1 });
         cluster.Run(cluster.Controller.RegisterBroker(cluster.Context(4), request));
-        Assert.Equal(expected, Create(cluster, "new", Tiered).Code);
-        Assert.Equal(expected, Alter(Topic, Tiered).Code);
-        Assert.Equal(ApiError.None, Alter(ConfigResource.Topic("earlier"), "retention.ms=5"));
+        Assert.Equal(ApiError.None, Create(cluster, "new", Tiered));
+        Assert.Equal(ApiError.None, Alter(Topic, Tiered));
     }
 
     [Fact]

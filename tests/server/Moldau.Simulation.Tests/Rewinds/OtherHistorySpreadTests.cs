@@ -240,7 +240,7 @@ public sealed class OtherHistorySpreadTests
     public void A_marked_leader_names_the_replicas_on_brokers_that_do_not_compare_and_the_remedy_works() =>
         Play(Three, isDynamic: false, static async (cluster, business) =>
         {
-            cluster.Tamper(new(ApiKey.BrokerRegistration) { Asked = Downgrade });
+            cluster.Tamper(new(ApiKey.BrokerRegistration) { Asked = PoseAsKafka });
             List<string> doubts = Doubts(cluster);
             await ElectFirstHistoryAsync(cluster);
             // Until its directories no longer count as full, broker 1 would give up its leaderships to any replica that joins the ISR.
@@ -362,13 +362,8 @@ public sealed class OtherHistorySpreadTests
         return doubts;
     }
 
-    private static void Downgrade(IRequest request)
-    {
-        foreach (
-            var feature in ((BrokerRegistrationRequest)request).Features.Where(static each => each.Name == FeatureCatalog.MoldauVersion)
-        )
-            feature.MaxSupportedVersion = FeatureCatalog.MoldauWithTiering;
-    }
+    private static void PoseAsKafka(IRequest request) =>
+        ((BrokerRegistrationRequest)request).Features.RemoveAll(static each => each.Name == FeatureCatalog.MoldauVersion);
 
     private static void TamperWithReplicaReads(OperatedCluster cluster, Action<FetchResponse.PartitionData> change) =>
         cluster.Tamper(

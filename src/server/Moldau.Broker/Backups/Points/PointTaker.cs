@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Moldau.Broker.Peers;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
-using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Runtime;
 using Moldau.Tiering.Backups;
@@ -26,11 +25,12 @@ internal sealed class PointTaker(
     private bool isReported;
 
     /// <summary>
-    /// Returns the brokers that lack a level of restore points. One that a restore has made, and that has never run, does not count.
+    /// Returns the brokers of Apache Kafka, which take no part in restore points. A broker that a restore has made, and that has never run,
+    /// does not count.
     /// </summary>
-    public static IEnumerable<int> Absent(MetadataImage image, short level = 1) =>
+    public static IEnumerable<int> Absent(MetadataImage image) =>
         from broker in image.Cluster.Brokers.Values
-        where !broker.Listeners.IsEmpty && broker.SupportedFeatures.GetValueOrDefault(FeatureCatalog.RestorePoints).Max < level
+        where !broker.Listeners.IsEmpty && !broker.IsMoldau
         select broker.Id;
 
     /// <summary>Returns the restore points as this broker knows them; null unless it takes them. Thread-safe.</summary>
@@ -130,8 +130,7 @@ internal sealed class PointTaker(
         // What was read after the cuts may show a later mistake, so the point must not stand for the time before it.
         timeMs = obstacle is not null ? services.NowMs : timeMs;
         var name = new PointName(timeMs, obstacle is null || !saved.HasTransactions, PointName.HistoryOf(saved.ClusterId));
-        bool hasGapRecords = !Absent(image, FeatureCatalog.GapRecordsLevel).Any();
-        var point = new RestorePoint(beganMs, saved, [.. logs.OfType<SavedLog>()]) { HasGapRecords = hasGapRecords };
+        var point = new RestorePoint(beganMs, saved, [.. logs.OfType<SavedLog>()]) { HasGapRecords = true };
         long oldestMs = await WriteAsync(name, point, state, cancellation);
         progress = progress! with
         {

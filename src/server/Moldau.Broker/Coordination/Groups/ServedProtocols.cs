@@ -1,6 +1,5 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Features;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Coordination.Groups;
@@ -19,14 +18,9 @@ internal sealed class ServedProtocols(MetadataCache metadata, IReadOnlyList<stri
     /// <summary>Gets the error for members of streams groups; NONE if these are served.</summary>
     public ErrorCode StreamsRefusal => Refuse("streams", FeatureCatalog.StreamsVersion);
 
-    // An older Moldau broker would make classic groups of the protocol's groups, or remove their members. Until it is upgraded, members
-    // wait: UNSUPPORTED_VERSION would end them.
     private ErrorCode Refuse(string? protocol, string feature)
     {
-        MetadataImage image = metadata.Image;
-        bool isEnabled = image.Features.Level(feature) > 0 && (protocol is null || enabled.Contains(protocol, StringComparer.Ordinal));
-        return !isEnabled ? ErrorCode.UnsupportedVersion
-            : image.Cluster.FindBelowMoldauLevel(FeatureCatalog.MoldauWithTransactions) is null ? ErrorCode.None
-            : ErrorCode.CoordinatorNotAvailable;
+        bool isListed = protocol is null || enabled.Contains(protocol, StringComparer.Ordinal);
+        return isListed && metadata.Image.Features.Level(feature) > 0 ? ErrorCode.None : ErrorCode.UnsupportedVersion;
     }
 }

@@ -19,12 +19,6 @@ internal sealed record CoordinatorOptions
     /// <summary>Gets the internal topic. Each of its partitions is a shard.</summary>
     public required InternalTopic Topic { get; init; }
 
-    /// <summary>
-    /// Gets the level of <c>moldau.version</c> that has the coordinator. It is not served before every Moldau broker has that level: the
-    /// others may lead partitions of its topic.
-    /// </summary>
-    public short MoldauLevel { get; init; }
-
     /// <summary>Gets how long an operation waits for its records to be committed.</summary>
     public required TimeSpan WriteTimeout { get; init; }
 

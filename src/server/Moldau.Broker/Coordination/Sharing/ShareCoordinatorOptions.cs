@@ -3,7 +3,6 @@ using Moldau.Broker.Coordination.Runtime;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Features;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 
@@ -27,7 +26,6 @@ internal sealed record ShareCoordinatorOptions(ShareStateConfig State, Coordinat
             {
                 Kind = CoordinatorKind.Share,
                 Topic = TopicOf(values),
-                MoldauLevel = FeatureCatalog.MoldauWithTransactions,
                 WriteTimeout = TimeSpan.FromMilliseconds(values.Get(ShareGroupKeys.ShareCoordinatorWriteTimeoutMs)),
                 LoadBufferBytes = values.Get(ShareGroupKeys.ShareCoordinatorLoadBufferSize),
                 Compression = (CompressionType)values.Get(ShareGroupKeys.ShareCoordinatorStateTopicCompressionCodec),

@@ -133,8 +133,6 @@ internal sealed class ShareStateClient(
 
     private async Task<ShareStateAnswer> TryAsync(ShareStateRequest request, long deadline)
     {
-        if (metadata.Image.Cluster.FindBelowMoldauLevel(coordinator.Shards.Options.MoldauLevel) is not null)
-            return new ShareStateAnswer(ErrorCode.CoordinatorNotAvailable);
         if (metadata.Image.Topics.Find(TopicNames.ShareGroupState) is not { } topic)
         {
             var created = new Waiter();

@@ -3,7 +3,6 @@ using Moldau.Broker.Coordination.Runtime;
 using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Features;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Coordination.Transactions;
@@ -28,7 +27,6 @@ internal sealed record TransactionCoordinatorOptions(TransactionConfig Transacti
             {
                 Kind = CoordinatorKind.Transaction,
                 Topic = TopicOf(values),
-                MoldauLevel = FeatureCatalog.MoldauWithTransactions,
                 WriteTimeout = TimeSpan.FromMilliseconds(values.Get(ListenerKeys.RequestTimeoutMs)),
                 LoadBufferBytes = values.Get(TransactionKeys.TransactionStateLogLoadBufferSize),
             }

@@ -13,10 +13,8 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// v1 key types; v4 several keys (KIP-699); v6 share keys (KIP-932). The first request creates the coordinator's topic and is answered when
 /// the topic is there: Kafka answers COORDINATOR_NOT_AVAILABLE meanwhile, and on a slow disk some clients give up after three attempts
-/// within half a second. Keys of a coordinator that this release does not have, or that not all Moldau brokers of the cluster have yet, get
-/// COORDINATOR_NOT_AVAILABLE, as in Kafka before the coordinator has started, and clients retry. Errors: COORDINATOR_NOT_AVAILABLE,
-/// INVALID_REQUEST (an unknown key type, a share key before v6 or in the wrong format), GROUP_AUTHORIZATION_FAILED,
-/// TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED (share keys).
+/// within half a second. Errors: COORDINATOR_NOT_AVAILABLE, INVALID_REQUEST (an unknown key type, a share key before v6 or in the wrong
+/// format), GROUP_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED (share keys).
 /// </remarks>
 internal sealed class FindCoordinatorHandler(
     NodeCoordinators coordinators,
@@ -31,7 +29,7 @@ internal sealed class FindCoordinatorHandler(
 
     protected internal override async ValueTask HandleAsync(Context context)
     {
-        if (KindOf(context.Request.KeyType) is { } kind && FindServed(kind) is { } runtime && MayFindAny(context, kind))
+        if (KindOf(context.Request.KeyType) is { } kind && coordinators.Find(kind) is { } runtime && MayFindAny(context, kind))
             await topics.EnsureAsync(runtime.Options.Topic.Name, context.Cancellation);
         if (context.Version >= SeveralKeysSince)
         {
@@ -49,7 +47,7 @@ internal sealed class FindCoordinatorHandler(
         ErrorCode error = Find(context, key, out Endpoint? endpoint, out int nodeId);
         entry.Key = key;
         entry.ErrorCode = (short)error;
-        entry.ErrorMessage = error == ErrorCode.None ? "" : MessageOf(context, error, key);
+        entry.ErrorMessage = error == ErrorCode.None ? "" : MessageOf(error, key);
         entry.NodeId = nodeId;
         entry.Host = endpoint?.Host ?? "";
         entry.Port = endpoint?.Port ?? -1;
@@ -60,16 +58,13 @@ internal sealed class FindCoordinatorHandler(
         ErrorCode error = Find(context, context.Request.Key, out Endpoint? endpoint, out int nodeId);
         FindCoordinatorResponse response = context.Response;
         response.ErrorCode = (short)error;
-        response.ErrorMessage = MessageOf(context, error, context.Request.Key);
+        response.ErrorMessage = MessageOf(error, context.Request.Key);
         response.NodeId = nodeId;
         response.Host = endpoint?.Host ?? "";
         response.Port = endpoint?.Port ?? -1;
     }
 
-    private string MessageOf(Context context, ErrorCode error, string key) =>
-        error == ErrorCode.CoordinatorNotAvailable && FindOutdated(KindOf(context.Request.KeyType)!.Value) is { } broker
-            ? $"broker {broker.Id} runs a version of Moldau without this coordinator; upgrade it, or unregister it if it is gone"
-            : AccessErrors.MessageOf(error, Key, key) ?? error.KafkaName();
+    private string MessageOf(ErrorCode error, string key) => AccessErrors.MessageOf(error, Key, key) ?? error.KafkaName();
 
     private ErrorCode Find(Context context, string key, out Endpoint? endpoint, out int nodeId)
     {
@@ -80,7 +75,7 @@ internal sealed class FindCoordinatorHandler(
             return ErrorCode.InvalidRequest;
         if (Check(context, kind, key) is not ErrorCode.None and var refusal)
             return refusal;
-        if (FindServed(kind) is not { } runtime || metadata.Image.Topics.Find(runtime.Options.Topic.Name) is not { } topic)
+        if (coordinators.Find(kind) is not { } runtime || metadata.Image.Topics.Find(runtime.Options.Topic.Name) is not { } topic)
             return ErrorCode.CoordinatorNotAvailable;
         int number = runtime.PartitionOf(key);
         PartitionRegistration? partition = topic.Partition(number) is { } published ? leaders.Latest(topic, number, published) : null;
@@ -110,11 +105,6 @@ internal sealed class FindCoordinatorHandler(
             CoordinatorKind.Transaction => context.Check(ResourceType.TransactionalId, key),
             _ => context.Check(ResourceType.Cluster, Access.ClusterName),
         };
-
-    private ICoordinatorRuntime? FindServed(CoordinatorKind kind) => FindOutdated(kind) is null ? coordinators.Find(kind) : null;
-
-    private BrokerRegistration? FindOutdated(CoordinatorKind kind) =>
-        coordinators.Find(kind) is { } runtime ? metadata.Image.Cluster.FindBelowMoldauLevel(runtime.Options.MoldauLevel) : null;
 
     private static CoordinatorKind? KindOf(sbyte keyType) =>
         keyType switch

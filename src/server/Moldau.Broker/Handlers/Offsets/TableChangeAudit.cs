@@ -13,10 +13,10 @@ namespace Moldau.Broker.Handlers;
 /// (docs/design/mirrors-and-tables.md#proofs). Kafka's protocol has no other way for one client to learn who another one is.
 /// </summary>
 /// <remarks>
-/// The metadata has seven lines: a marker, the topic, the table, the change, its new owner, the caller, and what gives that owner access. The
-/// broker replaces the last two. Without a change, a client only asks for its own principal.
+/// The metadata has seven lines: a marker, the topic, the table, the change, its new owner, the caller, and one that is unused. The broker
+/// replaces the last two. Without a change, a client only asks for its own principal.
 /// </remarks>
-internal sealed class TableChangeAudit(AuthorizerOptions authorizer, EventLog events)
+internal sealed class TableChangeAudit(EventLog events)
 {
     private const string GroupPrefix = "moldau-table-",
         Marker = "table-change";
@@ -38,7 +38,7 @@ internal sealed class TableChangeAudit(AuthorizerOptions authorizer, EventLog ev
         // Otherwise a user could keep a table running in the name of another one.
         if (owner.Length > 0 && owner != caller && !access.AllowsOnCluster(AclOperation.Alter))
             return ErrorCode.ClusterAuthorizationFailed;
-        partition.CommittedMetadata = string.Join('\n', Marker, topic, table, change, owner, caller, BasisOf(owner));
+        partition.CommittedMetadata = string.Join('\n', Marker, topic, table, change, owner, caller, "");
         return ErrorCode.None;
     }
 
@@ -70,12 +70,4 @@ internal sealed class TableChangeAudit(AuthorizerOptions authorizer, EventLog ev
             where IsProof(request.GroupId, partition) && stored.Contains((topic.Name, partition.PartitionIndex))
             select partition.CommittedMetadata!;
     }
-
-    // Only for the workers of earlier releases, which evaluate the ACLs themselves. Later ones ask the authorizer
-    // (docs/design/services.md#permissions).
-    private string BasisOf(string owner) =>
-        owner.Length == 0 || !authorizer.IsEnabled ? ""
-        : authorizer.SuperUsers.Contains(Principal.Parse(owner)) ? "SuperUser"
-        : authorizer.AllowsWithoutAcls ? "AclOrOpenTopic"
-        : "Acl";
 }

@@ -12,7 +12,7 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// Errors: UNSUPPORTED_VERSION (share groups are disabled), INVALID_REQUEST, GROUP_ID_NOT_FOUND (also for a group of another type),
 /// GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
-/// COORDINATOR_NOT_AVAILABLE (also while an older Moldau broker is in the cluster), GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED.
+/// COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
 internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator coordinator, ServedProtocols protocols)
     : ApiHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(ApiKey.ShareGroupHeartbeat, 1, 1)

@@ -37,7 +37,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             var protocols = new ServedProtocols(node.Metadata, node.Options.Values.Get(GroupKeys.GroupCoordinatorRebalanceProtocols) ?? []);
             var creation = new CoordinatorTopicCreation(topics.AutoCreation, node.Metadata, node.Purgatory);
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
-            var tables = new TableChangeAudit(AuthorizerOptions.From(node.Options.Values), node.Events);
+            var tables = new TableChangeAudit(node.Events);
             return
             [
                 new FindCoordinatorHandler(Coordinators, node.Metadata, creation, topics.Leaders, node.Options.NodeId),

@@ -8,11 +8,11 @@ using Moldau.Protocol;
 
 namespace Moldau.Operations.Tests.Diagnosing;
 
-public sealed class OlderBrokerTests
+public sealed class KafkaBrokerTests
 {
     // The controller would refuse the moves of mirror topics, and the balancer would plan them again and again.
     [Theory]
-    [InlineData("_moldau_mirrors", new[] { 2, 3 })]
+    [InlineData("_moldau_mirrors", new[] { 3 })]
     [InlineData("orders", new int[0])]
     public void Plans_avoid_brokers_without_mirrors_in_a_cluster_that_has_some(string topic, int[] avoided)
     {
@@ -30,7 +30,7 @@ public sealed class OlderBrokerTests
         {
             Reports = new Dictionary<int, SurveyReport>
             {
-                [1] = new() { ServesMirrors = true },
+                [1] = new(),
                 [2] = new(),
             },
         };
