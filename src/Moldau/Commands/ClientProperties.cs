@@ -65,7 +65,7 @@ internal sealed class ClientProperties
             return [];
         try
         {
-            IReadOnlyList<KeyValuePair<string, string>> pairs = PropertiesText.Parse(PropertiesText.Decode(File.ReadAllBytes(path)));
+            IReadOnlyList<KeyValuePair<string, string>> pairs = PropertiesText.Parse(File.ReadAllText(path));
             string[] unused =
             [
                 .. KafkaProperties

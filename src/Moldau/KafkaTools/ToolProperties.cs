@@ -42,7 +42,7 @@ internal static class ToolProperties
     }
 
     public static string ReadText(string path) =>
-        File.Exists(path) ? PropertiesText.Decode(File.ReadAllBytes(path)) : throw JavaException.NoSuchFile(path);
+        File.Exists(path) ? File.ReadAllText(path) : throw JavaException.NoSuchFile(path);
 
     /// <summary>Removes a property, so that the unused ones remain, and returns its value.</summary>
     public static string? Take(this Dictionary<string, string> properties, string key) =>

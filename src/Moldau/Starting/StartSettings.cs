@@ -220,7 +220,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     {
         try
         {
-            return PropertiesText.Decode(File.ReadAllBytes(path));
+            return File.ReadAllText(path);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Moldau.Encodings;
 using System.Globalization;
 using System.Text;
 
@@ -13,42 +13,16 @@ public static class PropertiesText
 {
     private static readonly string[] LineEnds = ["\r\n", "\n", "\r"];
 
-    /// <summary>
-    /// Decodes a file: UTF-16 if it has a byte-order mark or a zero among its first two bytes, else UTF-8. Bytes that are not valid UTF-8
-    /// are decoded as Latin-1, Java's encoding for the format.
-    /// </summary>
-    public static string Decode(ReadOnlySpan<byte> file)
-    {
-        if (file.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xFE]))
-            return Encoding.Unicode.GetString(file[2..]);
-        if (file.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xFF]))
-            return Encoding.BigEndianUnicode.GetString(file[2..]);
-        // UTF-16 without a mark: a file begins with a key or a comment, whose first character is ASCII.
-        if (file is [not 0, 0, ..])
-            return Encoding.Unicode.GetString(file);
-        if (file is [0, not 0, ..])
-            return Encoding.BigEndianUnicode.GetString(file);
-        if (file.StartsWith((ReadOnlySpan<byte>)[0xEF, 0xBB, 0xBF]))
-            file = file[3..];
-        var text = new StringBuilder(file.Length);
-        while (!file.IsEmpty)
-        {
-            bool isRune = Rune.DecodeFromUtf8(file, out Rune rune, out int length) == OperationStatus.Done;
-            text.Append(isRune ? rune.ToString() : ((char)file[0]).ToString());
-            file = file[(isRune ? length : 1)..];
-        }
-
-        return text.ToString();
-    }
-
     /// <summary>Parses a file. If a key occurs several times, the last value counts.</summary>
-    /// <exception cref="FormatException">A \u escape is malformed. The message names the line.</exception>
+    /// <exception cref="FormatException">A key or value is not UTF-8, or a \u escape is malformed. The message names the line.</exception>
     public static IReadOnlyList<KeyValuePair<string, string>> Parse(string text)
     {
         List<KeyValuePair<string, string>> pairs = [];
         Dictionary<string, int> seen = new(StringComparer.Ordinal);
         foreach ((string line, int number) in LogicalLines(text))
         {
+            if (!UnicodeText.IsIntact(line))
+                throw new FormatException($"line {number}: {UnicodeText.Problem}");
             int end = KeyEnd(line);
             string key = Unescape(line[..end], number);
             string value = Unescape(line[ValueStart(line, end)..], number);

@@ -1,35 +1,16 @@
-using System.Text;
-using System.Text.Unicode;
+using Moldau.Encodings;
 
 namespace Moldau.Declarative;
 
-/// <summary>Reads text files in any encoding of Unicode.</summary>
+/// <summary>Reads the files of resources, up to a limit.</summary>
 internal static class TextFile
 {
-    /// <summary>Returns the text of a file that begins with an ASCII character or a byte order mark.</summary>
-    /// <param name="file">The content.</param>
-    /// <param name="isValid">False if the file is in another encoding. The text then has U+FFFD for the bytes that are not UTF-8.</param>
-    public static string Decode(ReadOnlySpan<byte> file, out bool isValid)
-    {
-        // Zeros show UTF-16 without a mark.
-        Encoding? wide = file switch
-        {
-            [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
-            [0, 0, 0xFE, 0xFF, ..] => new UTF32Encoding(bigEndian: true, byteOrderMark: true),
-            [0xFF, 0xFE, ..] or [not 0, 0, ..] => Encoding.Unicode,
-            [0xFE, 0xFF, ..] or [0, not 0, ..] => Encoding.BigEndianUnicode,
-            _ => null,
-        };
-        isValid = wide is not null || Utf8.IsValid(file);
-        return (wide ?? Encoding.UTF8).GetString(file).TrimStart('\uFEFF');
-    }
-
     /// <summary>Returns the text of a file that a resource refers to.</summary>
     /// <exception cref="ResourceException">The file cannot be read, is too large, or is not Unicode.</exception>
     public static string Read(string path, Place reference)
     {
-        string text = Decode(ReadBytes(path, problem => reference.Error($"{path}: {problem}")), out bool isValid);
-        return isValid ? text : throw reference.Error($"{path} is not UTF-8. Save it as UTF-8");
+        string text = UnicodeText.Decode(ReadBytes(path, problem => reference.Error($"{path}: {problem}")));
+        return UnicodeText.FindProblem(text) is { } damage ? throw reference.Error($"{path}, {damage}") : text;
     }
 
     /// <summary>Returns the content of a file, which may be a pipe.</summary>

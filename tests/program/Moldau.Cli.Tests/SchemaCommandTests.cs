@@ -83,17 +83,17 @@ public sealed class SchemaCommandTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_schema_file_is_read_in_every_Unicode_encoding_and_refused_in_others()
+    public async Task A_schema_file_is_read_as_UTF8_or_by_its_byte_order_mark_and_refused_otherwise()
     {
         const string Schema = "{\"type\":\"enum\",\"name\":\"Drink\",\r\n\"doc\":\"café\",\"symbols\":[\"A\"]}";
         string file = await WriteAsync("drink.avsc", "");
         await File.WriteAllBytesAsync(file, Encoding.Latin1.GetBytes(Schema), TestContext.Current.CancellationToken);
         Finished refused = await RunAsync("register", subject, file);
         Assert.Equal(2, refused.ExitCode);
-        Assert.Contains("drink.avsc, line 2: the byte 0xE9 is not UTF-8", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("drink.avsc, line 2: the text is not UTF-8", refused.Errors, StringComparison.Ordinal);
 
         foreach (
-            Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.BigEndianUnicode, new UnicodeEncoding(false, byteOrderMark: false)]
+            Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.BigEndianUnicode, Encoding.Unicode]
         )
         {
             await File.WriteAllTextAsync(file, Schema, encoding, TestContext.Current.CancellationToken);

@@ -203,7 +203,7 @@ internal static class MirrorArguments
         try
         {
             Dictionary<string, string> given = PropertiesText
-                .Parse(PropertiesText.Decode(File.ReadAllBytes(path)))
+                .Parse(File.ReadAllText(path))
                 .ToDictionary(StringComparer.Ordinal);
             if (given.Remove("bootstrap.servers", out string? servers) && !isAddressGiven)
             {

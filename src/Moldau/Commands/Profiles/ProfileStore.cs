@@ -85,7 +85,7 @@ internal sealed partial class ProfileStore
             Terminal.Warning($"{path} can be read by other users, who may find a password in it: {repair}");
         try
         {
-            return PropertiesText.Parse(PropertiesText.Decode(File.ReadAllBytes(path))).ToDictionary(StringComparer.Ordinal);
+            return PropertiesText.Parse(File.ReadAllText(path)).ToDictionary(StringComparer.Ordinal);
         }
         catch (FormatException e)
         {

@@ -1,5 +1,5 @@
+using Moldau.Encodings;
 using System.CommandLine;
-using System.Text;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Declarative;
 using Moldau.Operations;
@@ -56,13 +56,8 @@ internal static class SchemaFile
 
     private static string TextOf(string path)
     {
-        byte[] file = File.ReadAllBytes(path);
-        string text = TextFile.Decode(file, out bool isValid);
-        if (isValid)
-            return text;
-        int at = Utf8Text.FindInvalid(file),
-            line = Encoding.UTF8.GetString(file, 0, at).ReplaceLineEndings("\n").Count('\n') + 1;
-        throw new UsageException($"{path}, line {line}: {Utf8Text.Explain(file[at])}");
+        string text = File.ReadAllText(path);
+        return UnicodeText.FindProblem(text) is { } problem ? throw new UsageException($"{path}, {problem}") : text;
     }
 
     private static Option<string?> CreateType()

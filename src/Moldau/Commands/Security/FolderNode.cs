@@ -26,7 +26,7 @@ internal sealed class FolderNode
     private FolderNode(int id, string folder)
     {
         (Id, this.folder) = (id, folder);
-        foreach ((string key, string value) in PropertiesText.Parse(PropertiesText.Decode(File.ReadAllBytes(PathOf(SettingsFile)))))
+        foreach ((string key, string value) in PropertiesText.Parse(File.ReadAllText(PathOf(SettingsFile))))
             Settings[key] = value;
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Collections;
 using Moldau.Broker;
 using Moldau.Broker.Node;
@@ -193,7 +194,7 @@ internal sealed class KafkaEnvironment
             Array.ForEach(ignored, each => variables.Remove(each.Key));
         }
 
-        foreach ((string key, string value) in NodeConfiguration.ParseFile(PropertiesText.Decode(bytes)).Reverse())
+        foreach ((string key, string value) in NodeConfiguration.ParseFile(UnicodeText.Decode(bytes)).Reverse())
             variables.Imply(key, value, path);
         return true;
     }

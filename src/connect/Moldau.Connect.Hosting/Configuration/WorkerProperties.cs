@@ -33,7 +33,7 @@ internal static class WorkerProperties
     {
         try
         {
-            return Merge(path is null ? null : Moldau.Configuration.PropertiesText.Decode(File.ReadAllBytes(path)), Variables());
+            return Merge(path is null ? null : File.ReadAllText(path), Variables());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
         {

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -25,7 +26,7 @@ public sealed record CertificateStores(KeyEntry? Key, X509Certificate2Collection
             return RequireKey([.. JavaKeyStore.Read(file, password, keyPassword ?? password ?? "").Keys]);
         if (IsBinary(file))
             return RequireKey([.. KeysOf(ReadPkcs12(file, password))]);
-        string text = PemBlock.TextOf(file);
+        string text = UnicodeText.Decode(file);
         return [PemStore.Key(text, text, keyPassword ?? password)];
     }
 
@@ -39,7 +40,7 @@ public sealed record CertificateStores(KeyEntry? Key, X509Certificate2Collection
     internal static X509Certificate2Collection ReadTrusted(byte[] file, string? password)
     {
         if (!JavaKeyStore.Recognizes(file) && !IsBinary(file))
-            return PemStore.Certificates(PemBlock.TextOf(file));
+            return PemStore.Certificates(UnicodeText.Decode(file));
         X509Certificate2Collection trusted = IsBinary(file)
             ? ReadTrustedPkcs12(file, password)
             : JavaKeyStore.Read(file, password, null).Trusted;

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Moldau.Security.Tls;
 
 /// <summary>Represents a block of PEM text.</summary>
@@ -32,15 +30,6 @@ internal readonly record struct PemBlock(string Label, byte[] Bytes)
 
         return blocks;
     }
-
-    /// <summary>Decodes the text of a file: UTF-8, or UTF-16 with a byte order mark, which Windows writes.</summary>
-    public static string TextOf(ReadOnlySpan<byte> file) =>
-        file switch
-        {
-            [0xFF, 0xFE, ..] => Encoding.Unicode.GetString(file[2..]),
-            [0xFE, 0xFF, ..] => Encoding.BigEndianUnicode.GetString(file[2..]),
-            _ => Encoding.UTF8.GetString(file),
-        };
 
     private static byte[] Decode(string label, string body)
     {

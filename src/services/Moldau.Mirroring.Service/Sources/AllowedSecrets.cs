@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using Moldau.Configuration;
 using Moldau.ServiceSupport.Providers;
 
@@ -20,7 +21,7 @@ internal sealed class AllowedSecrets(IReadOnlyList<string> entries)
         string secret =
             reference.Variable is { } name ? ReadVariable(name)
             : reference.Key is { } key ? ReadProperty(reference.Path!, key)
-            : PropertiesText.Decode(ReadFile(reference.Path!)).TrimEnd('\r', '\n');
+            : ReadText(reference.Path!).TrimEnd('\r', '\n');
         return secret.Length > 0 ? secret : throw new IOException($"{reference.Variable ?? reference.Key ?? reference.Path} is empty");
     }
 
@@ -50,11 +51,17 @@ internal sealed class AllowedSecrets(IReadOnlyList<string> entries)
         return Environment.GetEnvironmentVariable(name) ?? throw new IOException($"the environment variable {name} is not set");
     }
 
+    private string ReadText(string path)
+    {
+        string text = UnicodeText.Decode(ReadFile(path));
+        return UnicodeText.FindProblem(text) is { } problem ? throw new IOException($"{path}, {problem}") : text;
+    }
+
     private string ReadProperty(string path, string key)
     {
         try
         {
-            return PropertiesText.Parse(PropertiesText.Decode(ReadFile(path))).LastOrDefault(each => each.Key == key).Value
+            return PropertiesText.Parse(UnicodeText.Decode(ReadFile(path))).LastOrDefault(each => each.Key == key).Value
                 ?? throw new IOException($"{path} has no key {key}");
         }
         catch (FormatException)

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Text.RegularExpressions;
 using Moldau.Configuration;
 
@@ -127,7 +128,7 @@ internal static partial class ConfigProviders
             byte[] file = allowed.Read(path);
             try
             {
-                foreach ((string name, string value) in PropertiesText.Parse(PropertiesText.Decode(file)))
+                foreach ((string name, string value) in PropertiesText.Parse(UnicodeText.Decode(file)))
                 {
                     if (name == key)
                         return value;
@@ -146,7 +147,13 @@ internal static partial class ConfigProviders
         (path, key) =>
             path.Length == 0 || key.Length == 0 || Path.GetFileName(key) != key
                 ? throw new UnresolvedException("a directory and the name of a file in it are required")
-                : PropertiesText.Decode(allowed.Read(Path.Join(path, key)));
+                : TextOf(allowed, Path.Join(path, key));
+
+    private static string TextOf(AllowedPaths allowed, string path)
+    {
+        string text = UnicodeText.Decode(allowed.Read(path));
+        return UnicodeText.FindProblem(text) is { } problem ? throw new UnresolvedException($"{path}, {problem}") : text;
+    }
 
     private static Regex? Pattern(string? text) =>
         text is null ? null : new Regex($"^(?:{text.Trim()})\\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -14,7 +15,6 @@ internal sealed class YamlReader
     private readonly Dictionary<string, (YamlValue Value, Size Size)> anchors = [];
     private Parser parser = null!;
     private string file = "";
-    private bool isUnicode;
     private long bytes;
     private Size size;
 
@@ -24,10 +24,10 @@ internal sealed class YamlReader
     {
         if ((bytes += content.Length) > Limits.TotalBytes)
             throw new Place(name, 0).Error($"the files have more than {Limits.TotalBytes >> 20} MiB together");
-        string text = TextFile.Decode(content, out isUnicode);
+        string text = UnicodeText.Decode(content);
         // The parser would take it for the end of the file.
         if (text.IndexOf('\0') is >= 0 and var zero)
-            throw new Place(name, text.AsSpan(0, zero).Count('\n') + 1).Error("the file has a zero byte, and may be damaged");
+            throw new Place(name, text.AsSpan(0, zero).Count('\n') + 1).Error("the file has a zero byte. Save it as UTF-8, or check whether it is damaged");
         (file, parser) = (name, new Parser(new StringReader(text)));
         List<YamlValue> documents = [];
         try
@@ -117,9 +117,7 @@ internal sealed class YamlReader
 
     // A comment in another encoding does no harm. A value would become another one.
     private string TextOf(Scalar scalar) =>
-        isUnicode || !scalar.Value.Contains('\uFFFD')
-            ? scalar.Value
-            : throw At(scalar.Start).Error("the text is not UTF-8. Save the file as UTF-8");
+        UnicodeText.IsIntact(scalar.Value) ? scalar.Value : throw At(scalar.Start).Error(UnicodeText.Problem);
 
     private void Count(Place place, Size more)
     {

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Configuration;
@@ -122,7 +123,7 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
     private static IEnumerable<KeyValuePair<string, string>> PropertiesOf(YamlValue? config) =>
         config is { Text: not null }
             ? PropertiesText.Parse(
-                PropertiesText.Decode(
+                UnicodeText.Decode(
                     TextFile.ReadBytes(ResourceFiles.PathOf(config), problem => config.Place.Error($"{config.Text}: {problem}"))
                 )
             )

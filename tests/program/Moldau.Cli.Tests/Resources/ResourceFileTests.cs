@@ -102,7 +102,7 @@ public sealed class ResourceFileTests
     [InlineData("utf-8", true, "\r\n")]
     [InlineData("utf-8", false, "\r")]
     [InlineData("utf-16", true, "\r\n")]
-    [InlineData("utf-16BE", false, "\n")]
+    [InlineData("utf-16BE", true, "\n")]
     [InlineData("utf-32", true, "\n")]
     public void Encodings_and_line_ends_give_the_same_values(string name, bool hasMark, string lineEnd)
     {
@@ -121,6 +121,7 @@ public sealed class ResourceFileTests
     {
         Read(Encoding.Latin1.GetBytes("# Zoë\nroles: {a: b}"));
         Assert.Contains("line 2: the text is not UTF-8", Refusal(Encoding.Latin1.GetBytes("roles:\n  a: Zoë")), StringComparison.Ordinal);
+        Assert.Contains("Save it as UTF-8", Refusal(Encoding.Unicode.GetBytes("roles: {a: b}")), StringComparison.Ordinal);
     }
 
     [Theory]

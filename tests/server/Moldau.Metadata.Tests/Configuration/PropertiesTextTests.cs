@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Text;
 using Moldau.Configuration;
 
@@ -49,14 +50,32 @@ public sealed class PropertiesTextTests
     [InlineData("utf-8", "\uFEFF")]
     [InlineData("utf-16", "\uFEFF")]
     [InlineData("utf-16BE", "\uFEFF")]
-    [InlineData("utf-16", "")]
-    [InlineData("utf-16BE", "")]
-    [InlineData("iso-8859-1", "")]
-    public void Files_in_all_usual_encodings_are_read_as_the_same_text(string encoding, string mark)
+    public void UTF8_and_files_with_a_byte_order_mark_are_read_as_the_same_text(string encoding, string mark)
     {
         const string text = "broker.rack=Zürich\r\nnode.id=1\r\n";
-        Assert.Equal(text, PropertiesText.Decode(Encoding.GetEncoding(encoding).GetBytes(mark + text)));
+        Assert.Equal(text, UnicodeText.Decode(Encoding.GetEncoding(encoding).GetBytes(mark + text)));
     }
+
+    [Theory]
+    [InlineData("iso-8859-1", "node.id=1\nbroker.rack=Zürich", 2)]
+    [InlineData("iso-8859-1", "größe=1", 1)]
+    [InlineData("iso-8859-1", "# a\nbroker.rack=a\\\n  ü", 2)]
+    [InlineData("utf-16", "node.id=1", 1)]
+    [InlineData("utf-16", "# only a comment\n", 2)]
+    [InlineData("utf-16BE", "# a comment\nnode.id=1", 1)]
+    public void A_key_or_value_in_another_encoding_is_refused_with_its_line(string encoding, string text, int line)
+    {
+        string decoded = UnicodeText.Decode(Encoding.GetEncoding(encoding).GetBytes(text));
+        FormatException error = Assert.Throws<FormatException>(() => PropertiesText.Parse(decoded));
+        Assert.Equal($"line {line}: the text is not UTF-8. Save it as UTF-8", error.Message);
+    }
+
+    [Fact]
+    public void A_comment_may_be_in_any_encoding_and_an_escape_may_stand_for_any_character() =>
+        Assert.Equal(
+            [new("a", "\uFFFD\0")],
+            PropertiesText.Parse(UnicodeText.Decode(Encoding.Latin1.GetBytes("# Zürich\na=\\ufffd\\u0000")))
+        );
 
     [Fact]
     public void The_error_for_a_malformed_escape_names_its_line()
