@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 using Moldau.Protocol.Batches;
@@ -15,25 +16,14 @@ internal static class GzipCodec
     // The same header as Java's: no flags, no time, extra flags 0, unknown operating system.
     private static ReadOnlySpan<byte> Header => [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 
-    // An empty final block. DeflateStream writes nothing if it gets no data.
-    private static ReadOnlySpan<byte> EmptyDeflate => [0x03, 0x00];
-
     public static void Compress(ReadOnlySpan<byte> source, int level, PooledBuffer target)
     {
         target.Write(Header);
-        if (source.IsEmpty)
-        {
-            target.Write(EmptyDeflate);
-        }
-        else
-        {
-            using DeflateStream deflate = new(new PooledBufferStream(target), new ZLibCompressionOptions { CompressionLevel = level });
-            deflate.Write(source);
-        }
+        Span<byte> room = target.GetSpan(checked((int)DeflateEncoder.GetMaxCompressedLength(source.Length)));
+        Invariant.That(DeflateEncoder.TryCompress(source, room, out int written, level), "the room is the most that deflate needs");
+        target.Advance(written);
 
-        Span<byte> trailer = target.GetSpan(TrailerBytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(trailer, Crc32.Compute(source));
-        BinaryPrimitives.WriteUInt32LittleEndian(trailer[4..], (uint)source.Length);
+        WriteTrailer(source, target.GetSpan(TrailerBytes));
         target.Advance(TrailerBytes);
     }
 
@@ -57,54 +47,41 @@ internal static class GzipCodec
     }
 
     /// <summary>Decompresses the deflate data of one member and checks the trailer. Returns the total size of both.</summary>
-    private static unsafe int Inflate(ReadOnlySpan<byte> source, int bytesLeft, int bytesMax, PooledBuffer target)
+    private static int Inflate(ReadOnlySpan<byte> source, int bytesLeft, int bytesMax, PooledBuffer target)
     {
         int start = target.Length;
-        fixed (byte* pointer = source)
+        int position = 0;
+        using var decoder = new DeflateDecoder();
+        // Initial size that fits most batches. Corrupt data allocates no more than this.
+        target.GetSpan((int)Math.Clamp(source.Length * 4L, 256, bytesLeft + 256L));
+        OperationStatus status;
+        do
         {
-            using PointerStream body = new(pointer, source.Length);
-            using DeflateStream inflate = new(body, CompressionMode.Decompress, leaveOpen: true);
-            // Initial size that fits most batches. Corrupt data allocates no more than this.
-            target.GetSpan((int)Math.Clamp(source.Length * 4L, 256, bytesLeft + 256L));
-            try
-            {
-                while (true)
-                {
-                    Span<byte> room = target.GetSpan(1);
-                    int left = bytesLeft - (target.Length - start);
-                    // One byte more than allowed shows whether the stream continues beyond the limit.
-                    int read = inflate.Read(room.Length > left ? room[..Math.Min(left + 1, room.Length)] : room);
-                    if (read == 0)
-                        break;
-                    if (read > left)
-                        throw RecordCompression.TooLarge(bytesMax);
-                    target.Advance(read);
-                }
-            }
-            catch (InvalidDataException e)
-            {
-                throw RecordCompression.Corrupt(CompressionType.Gzip, "corrupt deflate data", e);
-            }
+            Span<byte> room = target.GetSpan(1);
+            int left = bytesLeft - (target.Length - start);
+            // One byte more than allowed shows whether the stream continues beyond the limit.
+            status = decoder.Decompress(source[position..], room.Length > left ? room[..(left + 1)] : room, out int read, out int written);
+            if (written > left)
+                throw RecordCompression.TooLarge(bytesMax);
+            position += read;
+            target.Advance(written);
+        } while (status == OperationStatus.DestinationTooSmall);
 
-            if (body.ReadPastEnd)
-                throw RecordCompression.Corrupt(CompressionType.Gzip, "the deflate data is truncated");
-            return TrailerEnd(source, body.LastRead, target.Span[start..]);
-        }
+        if (status == OperationStatus.NeedMoreData)
+            throw RecordCompression.Corrupt(CompressionType.Gzip, "the deflate data is truncated");
+        if (status == OperationStatus.InvalidData)
+            throw RecordCompression.Corrupt(CompressionType.Gzip, "corrupt deflate data");
+
+        Span<byte> trailer = stackalloc byte[TrailerBytes];
+        WriteTrailer(target.Span[start..], trailer);
+        if (!source[position..].StartsWith(trailer))
+            throw RecordCompression.Corrupt(CompressionType.Gzip, "checksum or length of the content is wrong or missing");
+        return position + TrailerBytes;
     }
 
-    /// <summary>
-    /// Returns the end of the trailer. The deflate stream ended somewhere in the last chunk that was read, so its end is found by searching
-    /// for the expected trailer.
-    /// </summary>
-    private static int TrailerEnd(ReadOnlySpan<byte> source, int chunkStart, ReadOnlySpan<byte> content)
+    private static void WriteTrailer(ReadOnlySpan<byte> content, Span<byte> trailer)
     {
-        Span<byte> trailer = stackalloc byte[TrailerBytes];
         BinaryPrimitives.WriteUInt32LittleEndian(trailer, Crc32.Compute(content));
         BinaryPrimitives.WriteUInt32LittleEndian(trailer[4..], (uint)content.Length);
-        int searchEnd = Math.Min(source.Length, chunkStart + PointerStream.ChunkBytes + TrailerBytes);
-        int found = source[chunkStart..searchEnd].IndexOf(trailer);
-        if (found < 0)
-            throw RecordCompression.Corrupt(CompressionType.Gzip, "checksum or length of the content is wrong or missing");
-        return chunkStart + found + TrailerBytes;
     }
 }
