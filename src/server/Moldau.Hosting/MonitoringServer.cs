@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
@@ -54,7 +55,7 @@ internal sealed class MonitoringServer : IAsyncDisposable
     private async Task SendMetricsAsync(HttpReply reply)
     {
         await monitor.RefreshMetricsAsync();
-        await reply.BeginAsync(PrometheusText.ContentType);
+        await reply.BeginAsync(PrometheusWriter.ContentType);
         await monitor.WriteMetricsAsync(reply.SendPartAsync);
         await reply.EndAsync();
     }

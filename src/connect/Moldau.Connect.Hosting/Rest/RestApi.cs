@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -172,7 +173,7 @@ internal sealed class RestApi : IAsyncDisposable
         );
 
     private RestReply Metrics() =>
-        new(200, Encoding.UTF8.GetBytes(metrics.ToText())) { ContentType = "text/plain; version=0.0.4; charset=utf-8" };
+        new(200, Encoding.UTF8.GetBytes(metrics.ToText())) { ContentType = PrometheusWriter.ContentType };
 
     private RestReply Health()
     {

@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text;
@@ -33,29 +34,25 @@ internal sealed class WorkerMetrics : IDisposable
     /// <summary>Returns all metrics in Prometheus' text format.</summary>
     public string ToText()
     {
-        StringBuilder text = new();
+        TextBuffer text = new();
+        PrometheusWriter writer = new(text);
         foreach ((string name, bool isCounter, string help, Func<IEnumerable<Measurement<long>>> read) in families)
         {
-            text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} {(isCounter ? "counter" : "gauge")}\n");
+            writer.BeginMetric(name, help, isCounter ? "counter" : "gauge");
             foreach (Measurement<long> sample in read())
             {
-                string labels = string.Join(',', sample.Tags.ToArray().Select(static tag => $"{tag.Key}=\"{Escape(tag.Value)}\""));
-                text.Append(CultureInfo.InvariantCulture, $"{name}{(labels.Length > 0 ? $"{{{labels}}}" : "")} {sample.Value}\n");
+                writer.BeginSample();
+                foreach (Label label in sample.Tags)
+                    writer.AddLabel(label.Key, Convert.ToString(label.Value, CultureInfo.InvariantCulture)!);
+                writer.EndSample(sample.Value);
             }
         }
 
-        return text.ToString();
+        return Encoding.UTF8.GetString(text.Written.Span);
     }
 
     /// <inheritdoc/>
     public void Dispose() => meter.Dispose();
-
-    private static string Escape(object? value) =>
-        Convert
-            .ToString(value, CultureInfo.InvariantCulture)!
-            .Replace("\\", "\\\\", StringComparison.Ordinal)
-            .Replace("\"", "\\\"", StringComparison.Ordinal)
-            .ReplaceLineEndings(" ");
 
     private static Measurement<long> Of(JobRunner job, long value, params Label[] more) =>
         new(

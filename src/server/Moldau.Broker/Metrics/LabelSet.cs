@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using System.Text;
 
 namespace Moldau.Broker.Metrics;
@@ -12,6 +13,6 @@ internal sealed class LabelSet(params MetricLabel[] labels)
     /// <summary>Gets the labels as Prometheus writes them, with braces.</summary>
     public byte[] Text =>
         field ??= Encoding.UTF8.GetBytes(
-            $"{{{string.Join(',', labels.Select(static label => $"{label.Name}=\"{PrometheusText.Escape(label.Value)}\""))}}}"
+            $"{{{string.Join(',', labels.Select(static label => $"{label.Name}=\"{PrometheusWriter.Escape(label.Value)}\""))}}}"
         );
 }

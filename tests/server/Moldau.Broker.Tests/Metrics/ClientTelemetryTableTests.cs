@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Tests.Handlers.Telemetry;

@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text;

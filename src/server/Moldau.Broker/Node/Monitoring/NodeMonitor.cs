@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
 using Moldau.Runtime;

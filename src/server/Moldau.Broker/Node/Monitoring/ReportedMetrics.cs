@@ -1,3 +1,4 @@
+using Moldau.ServiceSupport.Metrics;
 using System.Text;
 using Moldau.Broker.Metrics;
 using Moldau.Insight;

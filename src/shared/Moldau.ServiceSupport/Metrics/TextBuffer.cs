@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 
-namespace Moldau.Broker.Metrics;
+namespace Moldau.ServiceSupport.Metrics;
 
 /// <summary>Collects text as UTF-8 in memory that grows. Not thread-safe.</summary>
 internal sealed class TextBuffer
