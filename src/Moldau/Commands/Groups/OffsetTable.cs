@@ -1,8 +1,8 @@
+using Moldau.Encodings;
 using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Moldau.Client.Admin;
-using Moldau.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
@@ -69,9 +69,10 @@ internal static class OffsetTable
             throw new UsageException($"--from-file {path}: no such file");
         if (new FileInfo(path).Length > FileBytesMax)
             throw new UsageException($"--from-file {path}: larger than {ByteSize.Text(FileBytesMax)}");
-        return PropertiesText
-            .Decode(File.ReadAllBytes(path))
-            .ReplaceLineEndings("\n")
+        string text = File.ReadAllText(path);
+        if (UnicodeText.FindProblem(text) is { } problem)
+            throw new UsageException($"--from-file {path}: {problem}");
+        return text.ReplaceLineEndings("\n")
             .Split('\n', StringSplitOptions.TrimEntries)
             .Select(static (line, index) => (Number: index + 1, Fields: line.StartsWith('#') ? [] : Fields(line)))
             // Spreadsheets write empty rows as separators alone, and add the names of the columns.

@@ -26,8 +26,15 @@ internal sealed class FolderNode
     private FolderNode(int id, string folder)
     {
         (Id, this.folder) = (id, folder);
-        foreach ((string key, string value) in PropertiesText.Parse(File.ReadAllText(PathOf(SettingsFile))))
-            Settings[key] = value;
+        try
+        {
+            foreach ((string key, string value) in PropertiesText.Parse(File.ReadAllText(PathOf(SettingsFile))))
+                Settings[key] = value;
+        }
+        catch (FormatException e)
+        {
+            throw new UsageException($"{PathOf(SettingsFile)}, {e.Message}");
+        }
     }
 
     public int Id { get; }

@@ -1,3 +1,4 @@
+using Moldau.Encodings;
 using System.Globalization;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
@@ -52,7 +53,7 @@ internal sealed class ZooKeeperRules
         foreach (string directory in node.LogDirs)
         {
             string text = variables.ReadText(Path.Join(directory, "meta.properties")) ?? "";
-            if (PropertiesText.Parse(text).Any(static each => each is { Key: "version", Value: "0" }))
+            if (UnicodeText.IsIntact(text) && PropertiesText.Parse(text).Any(static each => each is { Key: "version", Value: "0" }))
                 throw KafkaVariables.Refuse(
                     origin,
                     $"{directory} has data of a broker with ZooKeeper. {Unsupported}, or remove the volume"
