@@ -43,7 +43,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
         var options = new BlobUploadOptions { Conditions = replaces ? null : new BlobRequestConditions { IfNoneMatch = ETag.All } };
         try
         {
-            await BeginOffThreadAsync(() => Blob(name).UploadAsync(HttpBodies.AsStream(content), options, cancellation), cancellation);
+            await BeginOffThreadAsync(() => Blob(name).UploadAsync(new ReadOnlyMemoryStream(content), options, cancellation), cancellation);
             return true;
         }
         catch (RequestFailedException failure) when (!replaces && failure.ErrorCode is "BlobAlreadyExists" or "ConditionNotMet")
@@ -161,7 +161,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
                 async name =>
                 {
                     BlobContentInfo written = await BeginOffThreadAsync(
-                        () => Blob(name).UploadAsync(HttpBodies.AsStream(Array.Empty<byte>()), new BlobUploadOptions(), cancellation),
+                        () => Blob(name).UploadAsync(new ReadOnlyMemoryStream(default), new BlobUploadOptions(), cancellation),
                         cancellation
                     );
                     return string.Equals(written.EncryptionScope, scope, StringComparison.OrdinalIgnoreCase);
@@ -203,7 +203,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
             store.Scheduler.FillRandom(random);
             string id = Convert.ToBase64String(random);
             await store.BeginOffThreadAsync(
-                () => store.Blob(name).StageBlockAsync(id, HttpBodies.AsStream(part), options: null, cancellation),
+                () => store.Blob(name).StageBlockAsync(id, new ReadOnlyMemoryStream(part), options: null, cancellation),
                 cancellation
             );
             ids.Add(id);

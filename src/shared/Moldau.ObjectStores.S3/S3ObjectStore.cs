@@ -199,7 +199,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                     {
                         BucketName = bucket,
                         Key = name,
-                        InputStream = HttpBodies.AsStream(content),
+                        InputStream = new ReadOnlyMemoryStream(content),
                         MD5Digest = ChecksumOf(content),
                         ContentType = "application/octet-stream",
                         StorageClass = storageClass,
@@ -272,7 +272,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                 UploadId = upload,
                 PartNumber = sent.Count + 1,
                 PartSize = part.Length,
-                InputStream = HttpBodies.AsStream(part),
+                InputStream = new ReadOnlyMemoryStream(part),
                 UseChunkEncoding = false,
             };
             UploadPartResponse response = await store.SendAsync(

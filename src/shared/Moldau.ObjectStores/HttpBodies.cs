@@ -1,16 +1,8 @@
-using System.Runtime.InteropServices;
-
 namespace Moldau.ObjectStores;
 
-/// <summary>Converts between memory and the bodies of HTTP requests and responses.</summary>
+/// <summary>Reads the bodies of HTTP responses into memory.</summary>
 internal static class HttpBodies
 {
-    /// <summary>Returns a stream that an SDK can rewind for a retry. Memory in an array is not copied.</summary>
-    public static MemoryStream AsStream(ReadOnlyMemory<byte> content) =>
-        MemoryMarshal.TryGetArray(content, out ArraySegment<byte> part)
-            ? new MemoryStream(part.Array!, part.Offset, part.Count, writable: false)
-            : new MemoryStream(content.ToArray(), writable: false);
-
     /// <summary>Reads a range of a length that the server has stated. A body that ends before is a failure, and no short object.</summary>
     public static async Task<int> ReadRangeAsync(Stream body, long length, Memory<byte> target, CancellationToken cancellation)
     {

@@ -50,7 +50,7 @@ internal sealed record MemberReport(
     /// <exception cref="IOException">The bytes are too short.</exception>
     public static MemberReport Read(ReadOnlyMemory<byte> bytes)
     {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+        using var reader = new BinaryReader(new ReadOnlyMemoryStream(bytes));
         _ = reader.ReadByte();
         return new MemberReport(
             InstanceAddress.Read(reader),

@@ -41,7 +41,7 @@ internal sealed record MemberShare(long Incarnation, long Fingerprint, int PlanS
     /// <exception cref="IOException">The bytes are too short.</exception>
     public static MemberShare Read(ReadOnlyMemory<byte> bytes)
     {
-        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+        using var reader = new BinaryReader(new ReadOnlyMemoryStream(bytes));
         _ = reader.ReadByte();
         return new MemberShare(reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt32(), (Verdict)reader.ReadByte())
         {
