@@ -31,6 +31,10 @@ public sealed class ReleasedDataTests(MoldauCli cli)
     [InlineData("7739db3/killed")]
     [InlineData("8fcaf312/killed")]
     [InlineData("61ca94c8/killed")]
+    [InlineData("2dbd0536/killed")]
+    [InlineData("900abe9f/killed")]
+    [InlineData("869ae27a/clean")]
+    [InlineData("869ae27a/killed")]
     public async Task A_data_directory_of_a_released_program_opens_without_loss(string name)
     {
         await using NodeProcess node = await StartAsync(
@@ -47,14 +51,15 @@ public sealed class ReleasedDataTests(MoldauCli cli)
         Assert.Empty(Directory.GetFiles(node.Setup.DataFolder, "moldau.quarantine.*"));
     }
 
-    [Fact]
-    public async Task Transactions_groups_and_schemas_of_a_released_program_are_served()
+    [Theory]
+    [InlineData("7739db3/coordinators")]
+    [InlineData("869ae27a/coordinators")]
+    public async Task Transactions_groups_and_schemas_of_a_released_program_are_served(string name)
     {
-        const string Name = "7739db3/coordinators";
         int port = FreePorts.NextPair();
-        await using NodeProcess node = await StartAsync(Name, new KeyValuePair<string, string>("moldau.registry.listener", $"{port}"));
+        await using NodeProcess node = await StartAsync(name, new KeyValuePair<string, string>("moldau.registry.listener", $"{port}"));
         await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
-        string[] expected = await ServedAsync(Name),
+        string[] expected = await ServedAsync(name),
             state = Lines(await ServedState.CoordinatorsAsync(client, Token));
         Assert.Equal(expected.Take(state.Length), state);
 
@@ -72,11 +77,12 @@ public sealed class ReleasedDataTests(MoldauCli cli)
         }
     }
 
-    [Fact]
-    public async Task The_directories_of_a_released_cluster_open_without_loss()
+    [Theory]
+    [InlineData("7739db3/cluster")]
+    [InlineData("869ae27a/cluster")]
+    public async Task The_directories_of_a_released_cluster_open_without_loss(string name)
     {
-        const string Name = "7739db3/cluster";
-        await ExtractAsync(Name, folder, Token);
+        await ExtractAsync(name, folder, Token);
         NodeProcess[] nodes =
         [
             .. NodeSetup.OfCluster(folder, 3).Select(setup => new NodeProcess(program, setup with { Settings = Keeping })),
@@ -92,7 +98,7 @@ public sealed class ReleasedDataTests(MoldauCli cli)
 
             await cli.HealthyAsync(nodes);
             await using KafkaClient client = KafkaClient.Create(nodes[0].Setup.Seat!.Addresses);
-            Assert.Equal(await ServedAsync(Name), Lines(await ServedState.DataAsync(client, Token)));
+            Assert.Equal(await ServedAsync(name), Lines(await ServedState.DataAsync(client, Token)));
         }
         finally
         {
