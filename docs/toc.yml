@@ -71,7 +71,7 @@
   - name: Admin client
     href: dotnet/admin.md
   - name: Host configuration
-    href: ../src/client/Moldau.Client.Hosting/README.md
+    href: dotnet/hosts.md
   - name: Migrating from Confluent.Kafka
     href: dotnet/from-confluent-kafka.md
   - name: Testing with Kafka
@@ -79,9 +79,9 @@
   - name: Connectors
     href: dotnet/connectors.md
   - name: Embedded brokers
-    href: ../src/server/Moldau.Hosting/README.md
+    href: dotnet/embedded-brokers.md
   - name: Aspire
-    href: ../src/testing/Moldau.Aspire.Hosting/README.md
+    href: dotnet/aspire.md
   - name: Stream processing
     href: dotnet/streams/README.md
     items:
@@ -201,8 +201,6 @@
       href: reference/command-line.md
     - name: Times, numbers and values
       href: reference/input-values.md
-    - name: Overview and exit codes
-      href: ../src/Moldau/README.md
     - name: Kafka's commands
       href: reference/kafka-commands.md
     - name: Resource files
