@@ -118,7 +118,7 @@ is_in_part() {
 
 # Without the history of the repository the variables stay unset, and the tests that need them are skipped.
 build_releases() {
-  local previous=900abe9f older=2dbd0536 without_restore_points=8fcaf312 folder
+  local previous=869ae27a older=2dbd0536 without_restore_points=8fcaf312 folder
   [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
   [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
   ! folder=$(tests/support/earlier-release.sh $older src/Moldau) || export MOLDAU_OLDER=$folder/moldau

@@ -41,8 +41,7 @@ internal static class ToolProperties
         return all;
     }
 
-    public static string ReadText(string path) =>
-        File.Exists(path) ? File.ReadAllText(path) : throw JavaException.NoSuchFile(path);
+    public static string ReadText(string path) => File.Exists(path) ? File.ReadAllText(path) : throw JavaException.NoSuchFile(path);
 
     /// <summary>Removes a property, so that the unused ones remain, and returns its value.</summary>
     public static string? Take(this Dictionary<string, string> properties, string key) =>

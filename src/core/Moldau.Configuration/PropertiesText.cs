@@ -1,6 +1,6 @@
-using Moldau.Encodings;
 using System.Globalization;
 using System.Text;
+using Moldau.Encodings;
 
 namespace Moldau.Configuration;
 

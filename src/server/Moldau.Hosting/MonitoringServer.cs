@@ -1,9 +1,9 @@
-using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Http;
 using Moldau.Runtime;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Hosting;
 

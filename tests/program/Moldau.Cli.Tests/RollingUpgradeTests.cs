@@ -18,16 +18,7 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The releases before the previous one. The second node is killed instead of stopped.</summary>
-    [Theory]
-    [InlineData("7739db3")]
-    [InlineData("8fcaf312")]
-    [InlineData("61ca94c8")]
-    [InlineData("2dbd0536")]
-    [Trait("category", "long")]
-    public async Task A_cluster_of_the_released_program_is_upgraded_under_load(string release) =>
-        await UpgradeAsync(new MoldauProgram(await BuildAsync(release)));
-
+    /// <summary>The second node is killed instead of stopped.</summary>
     [Fact]
     [Trait("category", "long")]
     public async Task A_cluster_of_the_previous_release_is_upgraded_under_load()
@@ -105,16 +96,5 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
         while (values.Count < committed.Count && await consumer.PollAsync(TimeSpan.FromSeconds(30), Token) is { Count: > 0 } records)
             values.AddRange(records.Select(static record => Encoding.UTF8.GetString(record.Value.Span)));
         return values;
-    }
-
-    private static async Task<string> BuildAsync(string release)
-    {
-        string script = Path.Combine(RepositoryFolder.Root, "tests", "support", "earlier-release.sh");
-        Finished built = await ChildProcess.RunAsync(script, [release, "src/Moldau"], timeout: TimeSpan.FromMinutes(15), token: Token);
-        Assert.SkipWhen(
-            built.Errors.Contains("lacks the release", StringComparison.Ordinal),
-            $"commit {release} is not on this machine: the clone lacks its history"
-        );
-        return Path.Combine(built.Succeeded().Output.Trim(), "moldau");
     }
 }

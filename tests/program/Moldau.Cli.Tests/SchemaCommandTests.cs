@@ -92,9 +92,7 @@ public sealed class SchemaCommandTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal(2, refused.ExitCode);
         Assert.Contains("drink.avsc, line 2: the text is not UTF-8", refused.Errors, StringComparison.Ordinal);
 
-        foreach (
-            Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.BigEndianUnicode, Encoding.Unicode]
-        )
+        foreach (Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.BigEndianUnicode, Encoding.Unicode])
         {
             await File.WriteAllTextAsync(file, Schema, encoding, TestContext.Current.CancellationToken);
             Assert.Contains("version 1 of", (await RunAsync("register", subject, file)).Succeeded().Output);

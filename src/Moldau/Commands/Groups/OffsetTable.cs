@@ -1,8 +1,8 @@
-using Moldau.Encodings;
 using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Moldau.Client.Admin;
+using Moldau.Encodings;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;

@@ -202,9 +202,7 @@ internal static class MirrorArguments
             throw new UsageException($"{FromConfig.Name} {path}: this is a directory, and not a properties file");
         try
         {
-            Dictionary<string, string> given = PropertiesText
-                .Parse(File.ReadAllText(path))
-                .ToDictionary(StringComparer.Ordinal);
+            Dictionary<string, string> given = PropertiesText.Parse(File.ReadAllText(path)).ToDictionary(StringComparer.Ordinal);
             if (given.Remove("bootstrap.servers", out string? servers) && !isAddressGiven)
             {
                 string inFile = BootstrapAddresses.WithDefaultPorts(servers);

@@ -1,7 +1,7 @@
-using Moldau.Encodings;
 using System.CommandLine;
 using Moldau.Client.Schemas.Registry;
 using Moldau.Declarative;
+using Moldau.Encodings;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;

@@ -1,10 +1,10 @@
-using Moldau.Encodings;
 using System.Collections;
 using Moldau.Broker;
 using Moldau.Broker.Node;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Configuration;
+using Moldau.Encodings;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;

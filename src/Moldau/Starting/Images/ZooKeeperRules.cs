@@ -1,8 +1,8 @@
-using Moldau.Encodings;
 using System.Globalization;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Configuration;
+using Moldau.Encodings;
 
 namespace Moldau.Starting.Images;
 

@@ -1,4 +1,3 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -8,6 +7,7 @@ using Moldau.Connect.Hosting.Running;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Http;
 using Moldau.Security;
+using Moldau.ServiceSupport.Metrics;
 using Moldau.Web;
 using Moldau.Web.Serving;
 
@@ -172,8 +172,7 @@ internal sealed class RestApi : IAsyncDisposable
             }
         );
 
-    private RestReply Metrics() =>
-        new(200, Encoding.UTF8.GetBytes(metrics.ToText())) { ContentType = PrometheusWriter.ContentType };
+    private RestReply Metrics() => new(200, Encoding.UTF8.GetBytes(metrics.ToText())) { ContentType = PrometheusWriter.ContentType };
 
     private RestReply Health()
     {

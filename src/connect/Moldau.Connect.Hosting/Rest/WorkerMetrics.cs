@@ -1,9 +1,9 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text;
 using Moldau.Connect.Hosting.Running;
 using Moldau.Connect.Hosting.Storage;
+using Moldau.ServiceSupport.Metrics;
 using Label = System.Collections.Generic.KeyValuePair<string, object?>;
 
 namespace Moldau.Connect.Hosting.Rest;

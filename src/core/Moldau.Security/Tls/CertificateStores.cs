@@ -1,6 +1,6 @@
-using Moldau.Encodings;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Moldau.Encodings;
 
 namespace Moldau.Security.Tls;
 

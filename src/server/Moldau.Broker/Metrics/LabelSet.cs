@@ -1,5 +1,5 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Text;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Metrics;
 

@@ -143,17 +143,19 @@ internal sealed class RaftEffectExecutor(
     private void AddTransition(LeaderChanged change)
     {
         bool isGained = change.EpochStartOffset >= 0;
-        transitions.Add(new LeaderTransition(change.LeaderId, change.Epoch, isGained ? change.EpochStartOffset + 1 : highWatermark, isGained));
+        transitions.Add(
+            new LeaderTransition(change.LeaderId, change.Epoch, isGained ? change.EpochStartOffset + 1 : highWatermark, isGained)
+        );
     }
 
     private MetadataLogCorruptException Refusal(RefuseSecondQuorum second) =>
-                new(
-                    snapshots.Folder,
-                    $"two quorums have this cluster id: this node is the only voter of one, and {second.Evidence}. "
-                        + "--standalone is for the first start of a cluster only, and so is "
-                        + "--initial-controllers. Find out which side has the data, and empty only the other. Format its nodes with "
-                        + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
-                );
+        new(
+            snapshots.Folder,
+            $"two quorums have this cluster id: this node is the only voter of one, and {second.Evidence}. "
+                + "--standalone is for the first start of a cluster only, and so is "
+                + "--initial-controllers. Find out which side has the data, and empty only the other. Format its nodes with "
+                + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
+        );
 
     private async Task<MetadataTail> ReadHarmlessTailAsync(RefuseLeader refused)
     {

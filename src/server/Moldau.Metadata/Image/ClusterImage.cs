@@ -36,8 +36,7 @@ public sealed record ClusterImage
         Controllers.GetValueOrDefault(controller)?.SupportedFeatures.ContainsKey(FeatureCatalog.FastFailover) == true;
 
     /// <summary>Returns whether a controller keeps the session of a broker that waits for other replicas before it registers.</summary>
-    public bool AwaitsStartingBrokers(int controller) =>
-        Controllers.GetValueOrDefault(controller) is { IsMoldau: true };
+    public bool AwaitsStartingBrokers(int controller) => Controllers.GetValueOrDefault(controller) is { IsMoldau: true };
 
     /// <summary>Returns whether a controller is registered with <see cref="FeatureCatalog.Demotion"/>.</summary>
     public bool HasDemotion(int controller) =>

@@ -1,5 +1,5 @@
-using Moldau.Encodings;
 using Moldau.Configuration;
+using Moldau.Encodings;
 using Moldau.ServiceSupport.Providers;
 
 namespace Moldau.Mirroring.Service.Sources;

@@ -1,6 +1,6 @@
-using Moldau.Encodings;
 using System.Text.RegularExpressions;
 using Moldau.Configuration;
+using Moldau.Encodings;
 
 namespace Moldau.ServiceSupport.Providers;
 

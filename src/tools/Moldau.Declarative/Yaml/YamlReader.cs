@@ -27,7 +27,9 @@ internal sealed class YamlReader
         string text = UnicodeText.Decode(content);
         // The parser would take it for the end of the file.
         if (text.IndexOf('\0') is >= 0 and var zero)
-            throw new Place(name, text.AsSpan(0, zero).Count('\n') + 1).Error("the file has a zero byte. Save it as UTF-8, or check whether it is damaged");
+            throw new Place(name, text.AsSpan(0, zero).Count('\n') + 1).Error(
+                "the file has a zero byte. Save it as UTF-8, or check whether it is damaged"
+            );
         (file, parser) = (name, new Parser(new StringReader(text)));
         List<YamlValue> documents = [];
         try

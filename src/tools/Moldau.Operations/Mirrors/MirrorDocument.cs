@@ -1,10 +1,10 @@
-using Moldau.Encodings;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Configuration;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Yaml;
+using Moldau.Encodings;
 using Moldau.Metadata.Configuration;
 using Moldau.Mirroring;
 using Moldau.Operations.Formats;

@@ -1,5 +1,5 @@
-using Moldau.Protocol.Batches;
 using System.Text.Json;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Protocol.Tests.GoldenFiles;

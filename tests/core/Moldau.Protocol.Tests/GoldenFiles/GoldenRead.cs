@@ -1,5 +1,5 @@
-using Moldau.Protocol.Batches;
 using System.Text.Json;
+using Moldau.Protocol.Batches;
 
 namespace Moldau.Protocol.Tests.GoldenFiles;
 

@@ -1,6 +1,6 @@
-using Moldau.Protocol.Batches;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Moldau.Protocol.Batches;
 
 namespace Moldau.Protocol.Tests.GoldenFiles;
 

@@ -1,9 +1,9 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Text;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Node.Tls;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Tests.Metrics;
 

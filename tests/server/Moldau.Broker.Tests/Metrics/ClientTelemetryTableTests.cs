@@ -1,8 +1,8 @@
-using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Tests.Handlers.Telemetry;
 using Moldau.Protocol;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Tests.Metrics;
 

@@ -1,4 +1,3 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text;
@@ -10,6 +9,7 @@ using Moldau.Broker.Tests.Partitions;
 using Moldau.Http;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Tests.Metrics;
 

@@ -1,6 +1,6 @@
-using Moldau.Encodings;
 using System.Text;
 using Moldau.Configuration;
+using Moldau.Encodings;
 
 namespace Moldau.Metadata.Tests.Configuration;
 

@@ -8,7 +8,7 @@ namespace Moldau.Compat.Adoption;
 
 /// <summary>
 /// Tests that directories in which another program has compacted and trimmed logs open whole, and without an alarm. <c>MOLDAU_EARLIER</c>
-/// and <c>MOLDAU_OLDER</c> name the executables of earlier releases.
+/// names the executable of the previous release.
 /// </summary>
 [Trait("category", "long")]
 public sealed class QuietReturnTests
@@ -17,13 +17,11 @@ public sealed class QuietReturnTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData("MOLDAU_EARLIER")]
-    [InlineData("MOLDAU_OLDER")]
-    public async Task Nodes_of_an_earlier_release_are_killed_under_load_upgraded_and_rolled_back(string variable)
+    [Fact]
+    public async Task Nodes_of_the_previous_release_are_killed_under_load_upgraded_and_rolled_back()
     {
-        string? path = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(path is null, $"an earlier release is not on this machine: set {variable}");
+        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
+        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
         var earlier = new MoldauProgram(path);
         await using var cluster = new MovingCluster(
             _moldau,

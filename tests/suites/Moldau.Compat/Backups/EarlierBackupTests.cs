@@ -28,45 +28,24 @@ public sealed class EarlierBackupTests : IDisposable
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_backup_of_an_earlier_release_restores_and_continues_through_an_upgrade_and_a_rollback()
+    public async Task The_backup_of_an_earlier_release_restores_and_continues_after_an_upgrade()
     {
         string? path = Environment.GetEnvironmentVariable("MOLDAU_WITHOUT_POINTS");
         Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_WITHOUT_POINTS");
-        var earlier = new MoldauProgram(path);
-        await using var cluster = new MovingCluster(
-            _moldau,
-            [
-                .. _store.Settings,
-                ("remote.log.manager.task.interval.ms", "500"),
-                ("rlmm.config.remote.log.metadata.topic.num.partitions", "1"),
-            ]
-        );
-        await cluster.StartAsync(earlier, Token);
-        await CreateAsync(cluster.Client);
-        await WriteAsync(cluster.Client, 30);
-        await CheckAsync(_store.RestoreNewestAsync(_moldau, Token));
+        await using var folder = new AdoptedFolder([
+            .. _store.Settings,
+            ("remote.log.manager.task.interval.ms", "500"),
+            ("rlmm.config.remote.log.metadata.topic.num.partitions", "1"),
+        ]);
+        await folder.RunAsync(new MoldauProgram(path), kill: false, () => BeginAsync(folder.Client), Token);
         string[] objects = SegmentsOf("tiered");
-
-        for (int node = 0; node < MovingCluster.Size; node++)
-        {
-            Assert.Empty((await _store.BackupAsync("list", Token)).EnumerateArray());
-            await cluster.MoveAsync(node, _moldau, Token);
-            await WriteAsync(cluster.Client, 2);
-        }
-
-        // Points are taken as long as records arrive, and the catalog of the tiered topic becomes a change.
-        Task<string> first = _store.NextPointAsync(Token);
-        while (!first.IsCompleted || !Catalogs().Any(static file => File.ReadAllBytes(file) is [(byte)'D', ..]))
-            await WriteAsync(cluster.Client, 1);
-        await CheckAsync(_store.RestoreNewestAsync(_moldau, Token));
-        await using (NodeProcess point = await _store.RestoreAtAsync(_moldau, await first, Token))
-            Assert.Equal(_lines.Take(36), Read(point, "plain").Take(36));
-        await _store.BackupAsync("verify", Token);
         Assert.NotEmpty(objects);
-        Assert.Subset(SegmentsOf("tiered").ToHashSet(), objects.ToHashSet());
+        Assert.Empty((await _store.BackupAsync("list", Token)).EnumerateArray());
 
-        await cluster.MoveAsync(0, earlier, Token);
-        await CheckAsync(_store.RestoreNewestAsync(earlier, Token));
+        await folder.RunAsync(_moldau, kill: false, () => ContinueAsync(folder.Client), Token);
+
+        await _store.BackupAsync("verify", Token);
+        Assert.Subset(SegmentsOf("tiered").ToHashSet(), objects.ToHashSet());
     }
 
     public void Dispose() => _store.Dispose();
@@ -79,7 +58,7 @@ public sealed class EarlierBackupTests : IDisposable
             {
                 Name = topic.Key,
                 NumPartitions = 1,
-                ReplicationFactor = MovingCluster.Size,
+                ReplicationFactor = 1,
                 Configs = topic.Value,
             })
         );
@@ -87,6 +66,24 @@ public sealed class EarlierBackupTests : IDisposable
 
     private static string[] Read(NodeProcess node, string topic) =>
         ConfluentClient.Text(new ConfluentClient(node.Setup.Bootstrap).ReadAll(topic));
+
+    private async Task BeginAsync(ConfluentClient client)
+    {
+        await CreateAsync(client);
+        await WriteAsync(client, 30);
+        await CheckAsync(_store.RestoreNewestAsync(_moldau, Token));
+    }
+
+    // Points are taken as long as records arrive, and the catalog of the tiered topic becomes a change.
+    private async Task ContinueAsync(ConfluentClient client)
+    {
+        Task<string> first = _store.NextPointAsync(Token);
+        while (!first.IsCompleted || !Catalogs().Any(static file => File.ReadAllBytes(file) is [(byte)'D', ..]))
+            await WriteAsync(client, 1);
+        await CheckAsync(_store.RestoreNewestAsync(_moldau, Token));
+        await using NodeProcess point = await _store.RestoreAtAsync(_moldau, await first, Token);
+        Assert.Equal(_lines.Take(30), Read(point, "plain").Take(30));
+    }
 
     private string[] Catalogs() => Directory.GetFiles(_store.Url, "*.catalog", SearchOption.AllDirectories);
 

@@ -28,11 +28,7 @@ public sealed class KafkaBrokerTests
             new Dictionary<TopicPartition, PartitionReassignment>()
         )
         {
-            Reports = new Dictionary<int, SurveyReport>
-            {
-                [1] = new(),
-                [2] = new(),
-            },
+            Reports = new Dictionary<int, SurveyReport> { [1] = new(), [2] = new() },
         };
         Assert.Equal(avoided, view.ToPlan().Where(static each => each.Use == BrokerUse.Avoided).Select(static each => each.Id));
     }

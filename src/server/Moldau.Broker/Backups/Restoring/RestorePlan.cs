@@ -42,7 +42,8 @@ internal sealed record RestorePlan(string ClusterId, string Chosen, string Resul
                     $"{each.Kind} {each.Topic} {each.Partition} {each.From} {(each.Kind == ShortfallKind.Damaged ? each.To : null)}"
                 )
             );
-            return ConsentCode.Of(ClusterId,
+            return ConsentCode.Of(
+                ClusterId,
                 $"{TopicId}",
                 PointMs.ToString(CultureInfo.InvariantCulture),
                 Result,

@@ -1,7 +1,7 @@
-using Moldau.ServiceSupport.Metrics;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Metrics;
 using Moldau.Runtime;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Node.Monitoring;
 

@@ -1,7 +1,7 @@
-using Moldau.ServiceSupport.Metrics;
 using System.Text;
 using Moldau.Broker.Metrics;
 using Moldau.Insight;
+using Moldau.ServiceSupport.Metrics;
 
 namespace Moldau.Broker.Node.Monitoring;
 

@@ -72,8 +72,7 @@ internal sealed class MetadataRecovery
 
     // Belongs to this state of this cluster, so that a setting that was left in a file agrees to nothing later.
     private string Token =>
-        ConsentCode.OfIncident(FormattableString.Invariant($"{options.ClusterId} {end.Offset} {reached.Offset} {reached.Epoch}")
-        );
+        ConsentCode.OfIncident(FormattableString.Invariant($"{options.ClusterId} {end.Offset} {reached.Offset} {reached.Epoch}"));
 
     private string Loss =>
         reached.Offset == ReplicaLoss.UnknownOffset || reached.Offset <= end.Offset

@@ -20,22 +20,37 @@ internal static class RaftExchange
         request switch
         {
             RaftVoteRequest vote => VoteMessages.Read(Accepted(await connection.SendAsync(VoteMessages.Write(vote, clusterId))), listener),
-            RaftBeginEpochRequest begin => BeginEpochMessages.Read(Accepted(await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId))), listener),
-            RaftEndEpochRequest end => EndEpochMessages.Read(Accepted(await connection.SendAsync(EndEpochMessages.Write(end, clusterId))), listener),
-            RaftFetchRequest fetch => FetchMessages.Read(Accepted(await connection.SendAsync(FetchMessages.Write(fetch, clusterId))), listener),
+            RaftBeginEpochRequest begin => BeginEpochMessages.Read(
+                Accepted(await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId))),
+                listener
+            ),
+            RaftEndEpochRequest end => EndEpochMessages.Read(
+                Accepted(await connection.SendAsync(EndEpochMessages.Write(end, clusterId))),
+                listener
+            ),
+            RaftFetchRequest fetch => FetchMessages.Read(
+                Accepted(await connection.SendAsync(FetchMessages.Write(fetch, clusterId))),
+                listener
+            ),
             RaftFetchSnapshotRequest fetch => FetchSnapshotMessages.Read(
-                    Accepted(await connection.SendAsync(FetchSnapshotMessages.Write(fetch, clusterId))),
-                    listener
-                ),
+                Accepted(await connection.SendAsync(FetchSnapshotMessages.Write(fetch, clusterId))),
+                listener
+            ),
             RaftAddVoterRequest add => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(add, clusterId))),
-            RaftRemoveVoterRequest remove => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(remove, clusterId))),
-            RaftUpdateVoterRequest update => VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(update, clusterId)), update, listener),
+            RaftRemoveVoterRequest remove => VoterChangeMessages.Read(
+                await connection.SendAsync(VoterChangeMessages.Write(remove, clusterId))
+            ),
+            RaftUpdateVoterRequest update => VoterChangeMessages.Read(
+                await connection.SendAsync(VoterChangeMessages.Write(update, clusterId)),
+                update,
+                listener
+            ),
             RaftVersionsRequest => VoterChangeMessages.Read(
-                    await connection.SendAsync(
-                        VoterChangeMessages.AskVersions(),
-                        version: connection.VersionOf(ApiKey.ApiVersions, VoterChangeMessages.HighestApiVersions)
-                    )
-                ),
+                await connection.SendAsync(
+                    VoterChangeMessages.AskVersions(),
+                    version: connection.VersionOf(ApiKey.ApiVersions, VoterChangeMessages.HighestApiVersions)
+                )
+            ),
             RaftUpgradeRequest => throw new InvariantViolationException("a node asks only its own replica for an upgrade"),
         };
 

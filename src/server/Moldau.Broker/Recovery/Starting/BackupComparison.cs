@@ -27,8 +27,7 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
 {
     private string? lastOwnRound;
 
-    private string Code =>
-        ConsentCode.OfIncident($"{metadata.Image.Cluster.Broker(services.NodeId)?.IncarnationId} {lastOwnRound}");
+    private string Code => ConsentCode.OfIncident($"{metadata.Image.Cluster.Broker(services.NodeId)?.IncarnationId} {lastOwnRound}");
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
     /// <param name="logs">Returns the logs with which it could lead now.</param>

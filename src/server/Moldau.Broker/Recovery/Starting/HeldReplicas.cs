@@ -190,7 +190,8 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
 
     // Each run has a random incarnation id, and a broker cannot lose further records without another run.
     private string NewCode(MetadataImage image) =>
-        ConsentCode.OfIncident(FormattableString.Invariant($"{image.Cluster.Broker(Self)?.IncarnationId} {image.Cluster.Broker(Self)?.Epoch}")
+        ConsentCode.OfIncident(
+            FormattableString.Invariant($"{image.Cluster.Broker(Self)?.IncarnationId} {image.Cluster.Broker(Self)?.Epoch}")
         );
 
     private sealed record Replica(TopicPartition Name, Uuid TopicId, PartitionRegistration Known)
