@@ -46,6 +46,8 @@
     href: tasks/console.md
   - name: Topics, users and ACLs from git
     href: tasks/resources.md
+  - name: Share a cluster between teams
+    href: tasks/teams.md
   - name: Partition balancing
     href: tasks/balancing.md
   - name: Producing over HTTP
@@ -205,6 +207,8 @@
       href: reference/kafka-commands.md
     - name: Resource files
       href: reference/resources.md
+    - name: Topic policies
+      href: reference/topic-policies.md
     - name: Web console
       href: reference/console.md
   - name: Configuration and deployment
@@ -315,6 +319,8 @@
       href: reference/connect.md
     - name: Schema registry
       href: reference/schema-registry.md
+    - name: Schema validation
+      href: reference/schema-validation.md
     - name: PostgreSQL source
       href: reference/postgres-source.md
     - name: Sinks

@@ -51,6 +51,7 @@ internal static class MoldauCommands
         ("group", GroupCommand.Create),
         ("transaction", TransactionCommand.Create),
         ("client", ClientCommand.Create),
+        ("usage", UsageCommand.Create),
         ("event", EventCommand.Create),
         ("config", ConfigCommand.Create),
         ("cluster", ClusterCommand.Create),

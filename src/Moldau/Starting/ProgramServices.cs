@@ -20,6 +20,9 @@ internal static class ProgramServices
             Run(BuiltInServices.Registry, static context =>
                 RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values)!)
             ),
+            Run(BuiltInServices.Validation, static context => new SchemaValidationService(context, static node =>
+                BrokerSchemas.Open(node)
+            )),
             Run(BuiltInServices.Console, static context => new ConsoleService(context, WebOptions.ForConsole(context.Options.Values)!)),
             Run(BuiltInServices.Tables, static context => NodeTables.PrepareAsync(context)),
             Run(BuiltInServices.Mirrors, static context => new NodeMirrors(context)) with

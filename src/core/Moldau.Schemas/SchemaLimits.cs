@@ -40,6 +40,12 @@ internal static class SchemaLimits
     /// <summary>Bytes of the text that a value becomes, unless a decoder has another limit.</summary>
     public const int TextBytesMax = 256 * 1024 * 1024;
 
+    /// <summary>Steps that the check of a produced batch may take whatever its size. An Avro value or a byte of JSON that is read is a step.</summary>
+    public const int BatchStepsMin = 1_000_000;
+
+    /// <summary>Steps that each byte of the batch adds. JSON is read again for each level around it, and for each branch of <c>oneOf</c>.</summary>
+    public const int StepsPerCheckedByte = 100;
+
     /// <summary>
     /// Returns how many values Avro data may contain. Values can take no bytes, such as null, so that a few bytes can announce billions of
     /// them. A number in a record in an array counts as three.

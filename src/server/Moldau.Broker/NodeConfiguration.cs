@@ -153,7 +153,15 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
                 .Order(StringComparer.Ordinal)
         )
         {
-            if (ForeignKeys.LikelyMeant(name, catalog) is { } meant)
+            if (PolicyKeys.IsKey(name))
+                complaints.Add(
+                    new ConfigException(
+                        name,
+                        given[name],
+                        "a topic policy is a dynamic config: set it with 'moldau apply' or 'moldau config set cluster'"
+                    )
+                );
+            else if (ForeignKeys.LikelyMeant(name, catalog) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));
             else
                 ignored.Add(name);

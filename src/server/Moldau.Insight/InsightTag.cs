@@ -48,6 +48,9 @@ public static class InsightTag
             ? (InsightParts)(low | (bytes.ElementAtOrDefault(1) << 8)) & (InsightParts.All | InsightParts.Peers | InsightParts.Problems)
             : null;
 
+    /// <summary>Returns whether a request asks for <see cref="InsightParts.Usage"/>, and for nothing else.</summary>
+    public static bool AsksForUsage(DescribeClusterRequest request) => request.Insight is [0, (int)InsightParts.Usage >> 8];
+
     /// <summary>Adds a report to a response.</summary>
     public static void Answer(DescribeClusterResponse response, NodeReport report) =>
         response.Insight = JsonSerializer.SerializeToUtf8Bytes(report, ReportJson.Default.NodeReport);

@@ -43,6 +43,9 @@ public enum InsightParts
     /// <summary>Critical problems that no other part shows. The node computes the lag of its groups for them.</summary>
     Problems = 2048,
 
+    /// <summary>The sizes and the activity of topics. It is asked for alone, and needs no permission on the cluster.</summary>
+    Usage = 4096,
+
     /// <summary>Everything that the node knows without asking others.</summary>
     All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity | Settings | Outlook | Survey,
 }
@@ -102,6 +105,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the critical problems; null if they were not asked for, or its release reports none.</summary>
     public IReadOnlyList<KnownProblem>? Problems { get; set; }
+
+    /// <summary>Gets or sets the usage of topics; null if it was not asked for, or the release of the node reports none.</summary>
+    public UsageReport? Usage { get; set; }
 
     /// <summary>Gets or sets the delays, which every report has; null if the node does not take part in demotion.</summary>
     public IReadOnlyList<DelayReport>? Delays { get; set; }

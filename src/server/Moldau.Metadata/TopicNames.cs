@@ -26,6 +26,10 @@ public static class TopicNames
     /// </summary>
     public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState or ShareGroupState;
 
+    /// <summary>Returns whether a topic keeps the state of the cluster or of a built-in service, which need its configs as they are.</summary>
+    public static bool IsOfCluster(string name) =>
+        IsInternal(name) || name is RemoteLogMetadata or Mirrors or "_schemas" or "_moldau_tables" or "_moldau_table_status";
+
     /// <summary>Returns why a name is not allowed, with Kafka's message; null if it is allowed.</summary>
     public static string? Reject(string name)
     {

@@ -15,6 +15,9 @@ public readonly record struct AppendContext(LeaderEpoch LeaderEpoch, AppendOrigi
     /// </summary>
     public VerificationGuard? Guard { get; init; }
 
+    /// <summary>Gets a further check of the records, which a retry of a stored batch need not pass; null for none.</summary>
+    public IRecordCheck? Check { get; init; }
+
     /// <summary>
     /// Gets the level of <c>transaction.version</c> in which a marker ends its transaction. From 2 on each transaction has an epoch of its
     /// own, so that late markers are recognised.

@@ -36,6 +36,9 @@ public readonly record struct AppendResult
     /// <summary>Gets whether the batch was in the log already.</summary>
     public bool IsDuplicate { get; init; }
 
+    /// <summary>Gets whether <see cref="AppendContext.Check"/> has refused the batch with an objection that is not final.</summary>
+    public bool IsUndecided { get; init; }
+
     /// <summary>Gets the records that caused the error; empty if the batch as a whole did.</summary>
     public IReadOnlyList<RecordError> RecordErrors { get; init; }
 

@@ -1,3 +1,5 @@
+using Moldau.Protocol.Batches;
+
 namespace Moldau.Storage;
 
 /// <summary>
@@ -35,6 +37,9 @@ public sealed record LogConfig
 
     /// <summary>Gets who appends as the leader (<c>moldau.write.mode</c>).</summary>
     public WriteMode WriteMode { get; init; }
+
+    /// <summary>Gets what the topic demands of the schemas of records; null for nothing. The caller of an append supplies the check.</summary>
+    public SchemaValidation? Schemas { get; init; }
 
     /// <summary>
     /// Gets <c>preallocate</c>: whether a new segment's file gets its full size at once. Unused space is truncated when the segment is

@@ -65,6 +65,15 @@ public sealed class SchemaRegistry
         }
     }
 
+    /// <summary>Returns the parsed schema of a version, with those that it uses. No permission is checked.</summary>
+    /// <exception cref="RegistryException">The schema is invalid or too large.</exception>
+    internal ParsedSchema Parse(SchemaEntry entry)
+    {
+        var pending = new PendingRequest(new RegistryRequest("GET", $"/schemas/ids/{entry.Id}"), null);
+        var scope = new RequestScope(options, state, schemas, pending, new WorkBudget(isQuick: false));
+        return new SchemaParser(scope, schemas).Parse(entry).Schema;
+    }
+
     /// <summary>Returns a copy, in constant time. Records that are replayed into one of the two do not change the other.</summary>
     internal SchemaRegistry Copy() => new(options, state.Copy(), schemas);
 

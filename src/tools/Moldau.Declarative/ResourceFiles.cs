@@ -26,6 +26,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
 
     private readonly YamlReader reader = new();
     private readonly ProblemList problems = new();
+    private readonly TeamDocuments teams = new();
     private readonly List<(Place Place, string[] Ids)> pins = [];
     private bool hasDocument;
     private bool hasOwnAcls;
@@ -65,6 +66,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
             problems.ForEach(documents, ReadDocument);
         }
 
+        problems.ForEach(teams.NotedReaders, each => ReadSections(teams.Expand(each.Topic, each.Reader)));
         problems.ThrowIfAny();
         // The output of a command that has failed must not prune everything.
         if (!hasDocument && !Strimzi.IsUsed && !Strimzi.DeclaresConnectors)
@@ -115,7 +117,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
         else
         {
             hasDocument |= !document.IsEmpty && (document.Entries is not [_] || document.Find(PinKey) is null);
-            hasOwnAcls |= document.Find("acls") is not null;
+            hasOwnAcls |= (document.Find("acls") ?? document.Find(TeamDocuments.Section)) is not null;
             ReadSections(document);
         }
     }
@@ -127,7 +129,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
         {
             Entries = [.. document.AsMap().Where(static entry => !entry.Key.StartsWith("x-", StringComparison.Ordinal))],
         };
-        YamlFields fields = sections.AsFields([PinKey, .. kinds.SelectMany(static kind => kind.Sections)]);
+        YamlFields fields = sections.AsFields([PinKey, TeamDocuments.Section, .. kinds.SelectMany(static kind => kind.Sections)]);
         if (fields.IfGiven(PinKey) is { } pin)
             pins.Add(
                 pin is { Entries: null, Items: not [] }
@@ -135,5 +137,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
                     : throw pin.Place.Error("expected the id of a cluster, or a list of ids. Its settings belong below 'configs'")
             );
         problems.ForEach(kinds, kind => kind.Read(fields, problems));
+        problems.ForEach(fields["topics"]?.Entries ?? [], teams.NoteReaders);
+        problems.ForEach(fields[TeamDocuments.Section]?.AsMap() ?? [], team => ReadSections(teams.Expand(team)));
     }
 }

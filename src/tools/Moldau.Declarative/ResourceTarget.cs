@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Declarative;
 
@@ -15,6 +16,7 @@ internal sealed record ResourceTarget(KafkaClient Client, CancellationToken Canc
 {
     private Task<ClusterDescription>? cluster;
     private Task<IReadOnlyList<ConfigEntry>?>? settings;
+    private Task<IReadOnlyList<AclOperation>>? allowed;
 
     public AdminClient Admin => Client.Admin;
 
@@ -33,6 +35,22 @@ internal sealed record ResourceTarget(KafkaClient Client, CancellationToken Canc
     /// <summary>Returns the brokers, which are read once.</summary>
     public Task<ClusterDescription> DescribeAsync() => cluster ??= Admin.Cluster.DescribeAsync(Cancellation);
 
+    /// <summary>
+    /// Returns whether the caller has a permission on the cluster. Ask before a request that a plan can do without: a refusal is audited, and
+    /// looks like a missing ACL.
+    /// </summary>
+    public async Task<bool> MayAsync(AclOperation operation)
+    {
+        try
+        {
+            return (await (allowed ??= Admin.Acls.ClusterOperationsAsync(Cancellation))).Contains(operation);
+        }
+        catch (KafkaException old) when (old.Code == ErrorCode.UnsupportedVersion)
+        {
+            return true;
+        }
+    }
+
     /// <summary>Returns the configuration of one broker, which is read once; null if the caller may not read it.</summary>
     public Task<IReadOnlyList<ConfigEntry>?> SettingsAsync() => settings ??= ReadSettingsAsync();
 
@@ -41,6 +59,8 @@ internal sealed record ResourceTarget(KafkaClient Client, CancellationToken Canc
 
     private async Task<IReadOnlyList<ConfigEntry>?> ReadSettingsAsync()
     {
+        if (!await MayAsync(AclOperation.DescribeConfigs))
+            return null;
         try
         {
             var broker = new ConfigResource(ConfigResourceType.Broker, $"{(await DescribeAsync()).Brokers[0].Id}");

@@ -38,6 +38,7 @@ internal static class ConsolePages
             ["/users"] = UsersPage.WriteAsync,
             ["/access"] = AccessPage.WriteAsync,
             ["/quotas"] = QuotasPage.WriteAsync,
+            ["/usage"] = UsagePage.WriteAsync,
         };
 
     /// <summary>Gets what forms do, by path. Each returns the address that shows the result.</summary>

@@ -21,6 +21,7 @@ internal static class PageFrame
         ("mirrors", "Mirrors", "M8 1.5v13M5.5 4L2 12h3.5zM10.5 4L14 12h-3.5z"),
         ("transactions", "Transactions", "M2 5h11M10.5 2.5L13 5l-2.5 2.5M14 11H3M5.5 8.5L3 11l2.5 2.5"),
         ("clients", "Clients", "M2 3h12v8H2zM5 14h6M8 11v3"),
+        ("usage", "Usage", "M3 14V9M8 14V2M13 14V6"),
         ("events", "Events", "M1.5 8h3l2-5 3 10 2-5h3"),
         ("brokers", "Brokers", "M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75h1M4.5 11.25h1"),
         ("reassignments", "Reassignments", "M2 4h3l5 8h4M2 12h3l5-8h4M12 2l2 2-2 2M12 10l2 2-2 2"),

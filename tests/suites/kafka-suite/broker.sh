@@ -3,6 +3,9 @@
 sets=()
 file=$1
 uses() { grep -qF "$1" "$file"; }
+# A node does not start with a class that would guard something, unless its key is emptied.
+guards='(create\.topic\.policy|alter\.config\.policy)\.class\.name|(principal\.builder|client\.quota\.callback|ssl\.engine\.factory)\.class'
+while read -r key; do sets+=(--set "$key="); done < <(grep -oE "^(listener\.name\.[^= ]+\.)?($guards)" "$file")
 if uses 'AuthorizerIntegrationTest$PrincipalBuilder'; then
   # The class names the clients of each listener, none of which authenticates them.
   sets+=(--set listener.name.broker.moldau.anonymous.principal=User:broker)

@@ -52,7 +52,7 @@ internal static class ApplyCommand
     {
         var command = new Command(
             "apply",
-            "Make topics, configs, users, ACLs, roles, quotas, schemas, tables and mirrors match YAML files."
+            "Make teams, topics, policies, configs, users, ACLs, roles, quotas, schemas, tables and mirrors match YAML files."
         )
         {
             Files,
@@ -106,7 +106,7 @@ internal static class ApplyCommand
         ResourcePlan plan = await PlanAsync(Terminal.Warning);
         if (!session.Json)
             Show(session, plan);
-        await WarnOfReadersAsync(session, plan);
+        await PlanCheck.RunAsync(session.Check, plan);
         try
         {
             if (parsed.GetValue(Check))
@@ -121,23 +121,6 @@ internal static class ApplyCommand
         {
             if (session.Json)
                 JsonText.Write(plan.ToJson());
-        }
-    }
-
-    private static async Task WarnOfReadersAsync(Session session, ResourcePlan plan)
-    {
-        var readers = new TopicReaders(session.Check);
-        foreach (ResourceChange change in plan.Changes.Where(static each => each is { Kind: "topic", Risks.Count: > 0 }))
-        {
-            if (change.Action == ChangeAction.Delete)
-                await readers.BeforeDeletionAsync(change.Name);
-            foreach ((string key, string? before, string? after) in change.Action == ChangeAction.Update ? change.Fields : [])
-            {
-                if (key == "partitions" && int.TryParse(before, out int present) && int.TryParse(after, out int total))
-                    await readers.BeforeGrowthAsync(change.Name, present, total);
-                else if (key == "retention.ms" && long.TryParse(after, out long ms) && ms >= 0)
-                    await readers.BeforeRetentionAsync(change.Name, ms);
-            }
         }
     }
 

@@ -66,6 +66,9 @@ internal sealed record SecuredNodeSettings
             authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
             super.users={SuperUsers}
 
+            # A misspelled name is an error, and not a new topic.
+            auto.create.topics.enable=false
+
             default.replication.factor={Copies}
             offsets.topic.replication.factor={Copies}
             transaction.state.log.replication.factor={Copies}

@@ -13,14 +13,19 @@ namespace Moldau.Client.Producing;
 /// sent outside of it. Full batches are compressed at once, each on a thread of the scheduler, so that a partition is not limited to the
 /// speed of one thread. Thread-safe.
 /// </summary>
-internal sealed class Accumulator(ProducerOptions options, IScheduler scheduler, TimeProvider? recordClock = null) : IDisposable
+internal sealed class Accumulator(
+    ProducerOptions options,
+    IScheduler scheduler,
+    TimeProvider? recordClock = null,
+    Predicate<int>? isNear = null
+) : IDisposable
 {
     private readonly Lock gate = new();
     private readonly Dictionary<TopicPartition, LinkedListNode<PartitionQueue>> queues = [];
     private readonly LinkedList<PartitionQueue> order = [];
     private readonly LinkedList<ProducerBatch> unreleased = [];
     private readonly Stack<RecordBatchBuilder> builders = new();
-    private readonly Partitioner partitioner = new(scheduler, options.BatchBytes);
+    private readonly Partitioner partitioner = new(scheduler, options.BatchBytes, isNear);
     private readonly CompressionRatios ratios = new();
     private readonly HashSet<string> ungrowing = new(StringComparer.Ordinal);
     private TaskCompletionSource? emptied;
@@ -172,23 +177,31 @@ internal sealed class Accumulator(ProducerOptions options, IScheduler scheduler,
     {
         ratios.Reset(batch.Partition.Topic);
         ungrowing.Add(batch.Partition.Topic);
-        int half = batch.Builder.Count / 2;
-        ProducerBatch first = NewPart(batch, batch.First, batch.ReservedBytes / 2);
-        ProducerBatch second = NewPart(batch, batch.First + half, batch.ReservedBytes - first.ReservedBytes);
+        return Split(batch, [0, batch.Builder.Count / 2]);
+    }
+
+    /// <summary>Copies the records of a batch into parts, which take over its memory. The caller holds the lock.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="starts">The position in the batch of the first record of each part, ascending from 0.</param>
+    public BatchParts Split(ProducerBatch batch, int[] starts)
+    {
+        long share = batch.ReservedBytes / starts.Length;
+        ProducerBatch[] parts = Array.ConvertAll(starts, start => NewPart(batch, batch.First + start, share));
+        parts[^1].ReservedBytes += batch.ReservedBytes % starts.Length;
+        var split = new BatchParts(parts);
         using var decompressed = new Protocol.Compression.PooledBuffer();
         using RecordReader records = RecordReader.Open(batch.Encode(), decompressed);
-        while (records.MoveNext())
+        for (int index = batch.First; records.MoveNext(); index++)
         {
             Record record = records.Current;
-            RecordBatchBuilder part = (first.Builder.Count < half ? first : second).Builder;
-            part.Append(record.TimestampMs, record.Key, record.Value, record.Headers.ToArray());
+            split.Of(index).Builder.Append(record.TimestampMs, record.Key, record.Value, record.Headers.ToArray());
         }
 
-        first.Activities = batch.Activities?.FindAll(each => each.Index < second.First);
-        second.Activities = batch.Activities?.FindAll(each => each.Index >= second.First);
-        first.Unreleased = unreleased.AddLast(first);
-        second.Unreleased = unreleased.AddLast(second);
-        return new BatchParts(first, second);
+        foreach ((int Index, Activity Activity) each in batch.Activities ?? [])
+            (split.Of(each.Index).Activities ??= []).Add(each);
+        foreach (ProducerBatch part in parts)
+            part.Unreleased = unreleased.AddLast(part);
+        return split;
     }
 
     /// <summary>Waits until no batch is in the buffer or in a request.</summary>

@@ -117,7 +117,10 @@ internal sealed class BatchCompleter(Cluster cluster, Accumulator accumulator, P
             if (action == BatchAction.Deliver)
                 queue.RemoveDelivered(batch);
             else if (action == BatchAction.Split)
-                queue.Replace(batch, parts = accumulator.Split(batch), keepsSequence: isTransactional);
+            {
+                parts = accumulator.Split(batch);
+                queue.Replace(batch, parts.All, keepsSequence: isTransactional);
+            }
             // OUT_OF_ORDER_SEQUENCE_NUMBER means here that the broker no longer remembers the batch. It does not expect this sequence
             // number, so that there is no gap.
             else if (action == BatchAction.Fail)
@@ -141,6 +144,41 @@ internal sealed class BatchCompleter(Cluster cluster, Accumulator accumulator, P
         if (parts is not null)
             batch.ReservedBytes = 0;
         accumulator.Release(batch);
+    }
+
+    /// <summary>
+    /// Fails the records that a broker has named as invalid (KIP-467), and sends the others of their batch again. Returns false if the
+    /// batch has to fail as a whole, as in a transaction.
+    /// </summary>
+    /// <param name="batch">The batch, which the broker has refused with INVALID_RECORD.</param>
+    /// <param name="reasons">The reasons by the position of the record in the batch.</param>
+    public bool TryFailInvalid(ProducerBatch batch, IReadOnlyDictionary<int, string?> reasons)
+    {
+        int count = batch.Builder.Count;
+        if (isTransactional || options.StopsAtFailure || count == 1 || reasons.Count == 0 || reasons.Keys.Any(at => at < 0 || at >= count))
+            return false;
+        bool IsInvalid(ProducerBatch part) => reasons.ContainsKey(part.First - batch.First);
+        int[] starts = [.. Enumerable.Range(0, count).Where(at => at == 0 || reasons.ContainsKey(at) || reasons.ContainsKey(at - 1))];
+        BatchParts parts;
+        lock (accumulator.Gate)
+        {
+            if (batch.Outcome.IsCompleted || accumulator.TimeToExpiry(batch) == TimeSpan.Zero)
+                return false;
+            // A broker recognizes the retry of a stored batch before it checks the records.
+            batch.MayBeWritten = false;
+            parts = accumulator.Split(batch, starts);
+            accumulator.Queue(batch.Partition).Replace(batch, parts.All.Where(part => !IsInvalid(part)));
+        }
+
+        batch.Succeed(new BatchOutcome(-1, -1, parts));
+        batch.ReservedBytes = 0;
+        accumulator.Release(batch);
+        foreach (ProducerBatch part in parts.All.Where(IsInvalid))
+            GiveUp(
+                part,
+                KafkaException.Of(ErrorCode.InvalidRecord, batch.Partition.ToString(), ApiKey.Produce, reasons[part.First - batch.First])
+            );
+        return true;
     }
 
     /// <summary>

@@ -157,26 +157,27 @@ internal sealed class PartitionQueue(TopicPartition partition)
         Insert(batch);
     }
 
-    /// <summary>Replaces a batch that is too large for the broker by its halves.</summary>
+    /// <summary>Replaces a refused batch by those of its parts that are sent again.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="parts">The halves.</param>
-    /// <param name="keepsSequence">Whether the halves take over the sequence numbers. Otherwise these leave a gap.</param>
-    public void Replace(ProducerBatch batch, BatchParts parts, bool keepsSequence = false)
+    /// <param name="parts">The parts, in order.</param>
+    /// <param name="keepsSequence">Whether the parts take over the sequence numbers. Otherwise these leave a gap.</param>
+    public void Replace(ProducerBatch batch, IEnumerable<ProducerBatch> parts, bool keepsSequence = false)
     {
-        if (keepsSequence && batch.BaseSequence >= 0)
-        {
-            (parts.First.Identity, parts.Second.Identity) = (batch.Identity, batch.Identity);
-            parts.First.BaseSequence = batch.BaseSequence;
-            parts.Second.BaseSequence = RecordBatch.Sequence(batch.BaseSequence, parts.First.Builder.Count);
+        bool isNumbered = keepsSequence && batch.BaseSequence >= 0;
+        if (isNumbered)
             inFlight.Remove(batch);
-        }
         else
-        {
             Remove(batch, leavesGap: true);
-        }
+        foreach (ProducerBatch part in parts)
+        {
+            if (isNumbered)
+            {
+                part.Identity = batch.Identity;
+                part.BaseSequence = RecordBatch.Sequence(batch.BaseSequence, part.First - batch.First);
+            }
 
-        Insert(parts.First);
-        Insert(parts.Second);
+            Insert(part);
+        }
     }
 
     public void RemoveDelivered(ProducerBatch batch)

@@ -9,7 +9,10 @@ namespace Moldau.Client.Producing;
 /// Chooses the partition of a record by the hash of its key. Records without a key go to a random partition, which changes after the bytes
 /// of one batch, so that batches are filled (KIP-794). Guarded by the accumulator's lock.
 /// </summary>
-internal sealed class Partitioner(IScheduler scheduler, int stickyBytes)
+/// <param name="scheduler">Provides random numbers.</param>
+/// <param name="stickyBytes">The bytes after which records without a key change their partition.</param>
+/// <param name="isNear">Returns whether a broker is in the rack of a rack-aware producer (KIP-1123); null for other producers.</param>
+internal sealed class Partitioner(IScheduler scheduler, int stickyBytes, Predicate<int>? isNear = null)
 {
     private readonly Dictionary<string, Sticky> topics = new(StringComparer.Ordinal);
 
@@ -37,6 +40,8 @@ internal sealed class Partitioner(IScheduler scheduler, int stickyBytes)
     private int Pick(TopicMetadata topic)
     {
         List<PartitionMetadata> available = [.. topic.Partitions.Where(static partition => partition.LeaderId >= 0)];
+        if (isNear is not null && available.FindAll(partition => isNear(partition.LeaderId)) is [_, ..] near)
+            available = near;
         Span<byte> random = stackalloc byte[sizeof(uint)];
         scheduler.FillRandom(random);
         uint number = BinaryPrimitives.ReadUInt32LittleEndian(random);

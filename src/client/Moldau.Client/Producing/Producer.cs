@@ -48,7 +48,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
         this.options = options ?? new ProducerOptions();
         this.options.Check();
         cluster.WarnOfIgnored(this.options.IgnoredProperties);
-        accumulator = new Accumulator(this.options, cluster.Scheduler, cluster.Options.RecordClock);
+        Predicate<int>? isNear = this.options.RackAware ? broker => cluster.Snapshot.Broker(broker)?.Rack == this.options.Rack : null;
+        accumulator = new Accumulator(this.options, cluster.Scheduler, cluster.Options.RecordClock, isNear);
         ClientGauges.Add(accumulator.Memory);
         requests = this.options.TransactionalId is null ? null : new TransactionRequests(cluster, this.options);
         sender = new Sender(cluster, accumulator, this.options, requests);

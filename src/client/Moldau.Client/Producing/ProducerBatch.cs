@@ -5,14 +5,23 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Client.Producing;
 
-/// <summary>Represents the result of a delivered batch: its position in the log, or the two batches that have replaced it.</summary>
+/// <summary>Represents the result of a delivered batch: its position in the log, or the batches that have replaced it.</summary>
 internal readonly record struct BatchOutcome(long BaseOffset, long AppendTimeMs, BatchParts? Parts = null);
 
-/// <summary>Represents the halves of a batch that was too large for the broker.</summary>
-internal sealed record BatchParts(ProducerBatch First, ProducerBatch Second)
+/// <summary>Represents the batches that replace a refused one: its halves if it was too large, or its invalid records and those between.</summary>
+internal sealed class BatchParts(params ProducerBatch[] parts)
 {
-    /// <summary>Returns the half that contains the record with an index.</summary>
-    public ProducerBatch Of(int index) => index < Second.First ? First : Second;
+    private readonly int[] starts = Array.ConvertAll(parts, static part => part.First);
+
+    /// <summary>Gets the parts in the order of their records.</summary>
+    public IReadOnlyList<ProducerBatch> All => parts;
+
+    /// <summary>Returns the part that contains the record with an index.</summary>
+    public ProducerBatch Of(int index)
+    {
+        int found = Array.BinarySearch(starts, index);
+        return parts[found >= 0 ? found : ~found - 1];
+    }
 }
 
 /// <summary>
@@ -39,7 +48,7 @@ internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder
     /// <summary>Gets the records whose deliveries were awaited, which the parts of a split batch share.</summary>
     public ObservedRecords Observed { get; } = whole?.Observed ?? new();
 
-    /// <summary>Gets the index of the first record, which is not 0 in the second half of a split batch.</summary>
+    /// <summary>Gets the index of the first record, which is not 0 in the later parts of a split batch.</summary>
     public int First { get; init; }
 
     /// <summary>Gets or sets the activities of the records, by index; null without a listener.</summary>
@@ -141,10 +150,10 @@ internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder
     {
         if ((await Outcome).Parts is not { } parts)
             return;
-        await parts
-            .First.WaitForOutcomeAsync()
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await parts.Second.WaitForOutcomeAsync();
+        foreach (ProducerBatch part in parts.All.SkipLast(1))
+            await part.WaitForOutcomeAsync()
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await parts.All[^1].WaitForOutcomeAsync();
     }
 
     /// <summary>Completes the deliveries. Returns false if they were completed before.</summary>

@@ -138,6 +138,15 @@ public sealed record ProducerOptions
     /// </summary>
     public IPartitioner? Partitioner { get; init; }
 
+    /// <summary>Gets the rack of the producer, for <see cref="RackAware"/> (<c>client.rack</c>). Default none.</summary>
+    public string? Rack { get; init; }
+
+    /// <summary>
+    /// Gets whether records without a key go to partitions whose leader is in <see cref="Rack"/>, as long as there are any
+    /// (<c>partitioner.rack.aware</c>, KIP-1123). The partitions fill evenly only if each rack has producers. Default false.
+    /// </summary>
+    public bool RackAware { get; init; }
+
     /// <summary>Gets what sees the records and their results, in this order (<c>interceptor.classes</c>). Default none.</summary>
     public IReadOnlyList<IProducerInterceptor> Interceptors { get; init; } = [];
 
@@ -173,6 +182,11 @@ public sealed record ProducerOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(InFlightMax, Limits.ProduceRequestsInFlight, nameof(InFlightMax));
         ArgumentOutOfRangeException.ThrowIfLessThan(RequestBytesMax, 1, nameof(RequestBytesMax));
         ArgumentOutOfRangeException.ThrowIfLessThan(BufferBytes, 1, nameof(BufferBytes));
+        if (RackAware && string.IsNullOrWhiteSpace(Rack))
+            throw new ArgumentException(
+                $"{nameof(RackAware)} (partitioner.rack.aware) requires {nameof(Rack)} (client.rack)",
+                nameof(Rack)
+            );
         if (TransactionalId is null)
             return;
         ArgumentException.ThrowIfNullOrEmpty(TransactionalId, nameof(TransactionalId));

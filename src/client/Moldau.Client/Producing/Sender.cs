@@ -269,12 +269,19 @@ internal sealed class Sender
             else if (response is null)
                 outcomes.HandleResult(batch, ErrorCode.None, -1, -1, null);
             else if (exchange.ResultOf(batch, response, known) is { } result)
-                outcomes.HandleResult(batch, (ErrorCode)result.ErrorCode, result.BaseOffset, result.LogAppendTimeMs, Explain(result));
+                HandleResult(batch, result);
             else
                 outcomes.HandleResult(batch, ErrorCode.UnknownServerError, -1, -1, "the response does not contain the partition");
         }
 
         Wake();
+    }
+
+    private void HandleResult(ProducerBatch batch, ProduceResponse.PartitionProduceResponse result)
+    {
+        var error = (ErrorCode)result.ErrorCode;
+        if (error != ErrorCode.InvalidRecord || !outcomes.TryFailInvalid(batch, ReasonsOf(result)))
+            outcomes.HandleResult(batch, error, result.BaseOffset, result.LogAppendTimeMs, Explain(result));
     }
 
     private ProducerConnection ConnectionTo(BrokerEndpoint broker)
@@ -337,6 +344,14 @@ internal sealed class Sender
             outcomes.FailAll("client");
             await work.WaitAsync();
         }
+    }
+
+    private static Dictionary<int, string?> ReasonsOf(ProduceResponse.PartitionProduceResponse result)
+    {
+        Dictionary<int, string?> reasons = [];
+        foreach (ProduceResponse.BatchIndexAndErrorMessage record in result.RecordErrors)
+            reasons.TryAdd(record.BatchIndex, record.BatchIndexErrorMessage);
+        return reasons;
     }
 
     private static string? Explain(ProduceResponse.PartitionProduceResponse result)

@@ -28,6 +28,9 @@ public sealed record ProduceValidationOptions
     /// <summary>Gets whether every record needs a key, because <c>cleanup.policy</c> contains compact.</summary>
     public bool KeysRequired { get; init; }
 
+    /// <summary>Gets a further check for the records of one batch, which sets <see cref="ValidatedBatch.Objection"/>; null for none.</summary>
+    public IRecordCheck? Check { get; init; }
+
     /// <summary>Gets the maximum size of decompressed records in bytes.</summary>
     public int DecompressedBytesMax { get; init; } = Limits.DecompressedBatchBytes;
 }

@@ -120,7 +120,7 @@ public static class ProduceValidator
             Memory<byte> result = reencoded?.Memory ?? bytes;
             if (options.TimestampType == TimestampType.CreateTime)
                 RecordBatch.SetMaxTimestamp(result.Span, TimestampType.CreateTime, tally.MaxTimestampMs);
-            batch = new(result, reencoded, tally, options.TimestampType);
+            batch = new(result, reencoded, tally, options.TimestampType) { Objection = tally.ObjectionOf(options.Check) };
             return result.Length <= options.MaxMessageBytes ? null : ProduceChecks.TooLarge(result.Length, options);
         }
         finally

@@ -52,7 +52,8 @@ internal struct RecordLayout
         return position == layout.End ? null : $"{layout.End - position} bytes follow the headers";
     }
 
-    private static bool Skip(ReadOnlySpan<byte> record, ref int position, out int start, out int length)
+    /// <summary>Reads a length, and moves past that many bytes. Returns false if they exceed the record.</summary>
+    public static bool Skip(ReadOnlySpan<byte> record, ref int position, out int start, out int length)
     {
         bool read = RecordVarint.TryRead32(record, ref position, out length);
         start = position;

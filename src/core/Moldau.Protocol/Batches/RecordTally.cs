@@ -6,6 +6,7 @@ namespace Moldau.Protocol.Batches;
 internal struct RecordTally
 {
     private List<RecordError>? errors;
+    private List<RecordError>? objections;
     private bool hasBadTimestamp;
 
     /// <summary>Gets the maximum create time; -1 for none.</summary>
@@ -31,6 +32,7 @@ internal struct RecordTally
         TimestampBounds bounds = new(options, header.TimestampType, nowMs);
         int position = 0;
         int wrongDelta = -1;
+        IRecordCheck? check = options.Check;
         for (int index = 0; index < count; index++)
         {
             string? error = RecordLayout.Read(records, position, out RecordLayout layout);
@@ -43,6 +45,12 @@ internal struct RecordTally
                 tally.AddError(index, timestamp: false, "records of a compacted topic need a key");
             else
                 tally.Check(index, unchecked(baseTimestamp + layout.TimestampDelta), bounds);
+            if (
+                check is not null
+                && check.Objection(new CheckedRecord(records, layout)) is { } objection
+                && !tally.Object(index, objection, check)
+            )
+                check = null;
         }
 
         if (position != records.Length)
@@ -52,6 +60,27 @@ internal struct RecordTally
         return wrongDelta < 0
             ? null
             : ProduceFailure.Invalid($"the offset delta of record {wrongDelta} is not {wrongDelta}", StricterRule.OffsetDeltas);
+    }
+
+    /// <summary>Returns the refusal for the records to which a check has objected; null if there are none.</summary>
+    public readonly ProduceFailure? ObjectionOf(IRecordCheck? check)
+    {
+        if (objections is null)
+            return null;
+        return check!.IsFinal
+            ? new(ErrorCode.InvalidRecord, $"some records are invalid. The first: {objections[0].Message}")
+            {
+                RecordErrors = objections,
+                InResponse = true,
+            }
+            : new(ErrorCode.KafkaStorageError, objections[0].Message);
+    }
+
+    // Returns whether further objections are of use.
+    private bool Object(int index, string message, IRecordCheck check)
+    {
+        (objections ??= []).Add(new(index, message));
+        return check.IsFinal && objections.Count < Limits.RecordErrors;
     }
 
     private void Check(int index, long timestampMs, in TimestampBounds bounds)

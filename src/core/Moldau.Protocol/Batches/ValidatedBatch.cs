@@ -68,6 +68,12 @@ public readonly struct ValidatedBatch : IDisposable
     /// <summary>Gets the index of the first record with the maximum create time; -1 if no record has one.</summary>
     public int IndexOfMaxTimestamp { get; }
 
+    /// <summary>
+    /// Gets the refusal by <see cref="ProduceValidationOptions.Check"/>; null if there is none. It does not apply if the batch is a retry of
+    /// one in the log, which only the log knows.
+    /// </summary>
+    public ProduceFailure? Objection { get; internal init; }
+
     /// <summary>Gets whether the batch was compressed with another codec and has its own buffer.</summary>
     public bool IsReencoded => reencoded is not null;
 

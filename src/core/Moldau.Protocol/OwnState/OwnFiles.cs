@@ -4,6 +4,12 @@ namespace Moldau.Protocol;
 public static class OwnFiles
 {
     /// <summary>
+    /// Beside the metadata log: when clients have last written and read each topic on this broker, for
+    /// <see href="../tasks/teams.md#see-what-each-team-uses">moldau usage</see>. It may be deleted.
+    /// </summary>
+    public const string Activity = "moldau-activity";
+
+    /// <summary>
     /// Beside the metadata log: the address of the last run, so that a copy of the directory does not start beside its original.
     /// </summary>
     public const string Address = "moldau-address";

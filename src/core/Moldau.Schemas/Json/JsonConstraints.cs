@@ -43,7 +43,9 @@ internal sealed class JsonConstraints
     public JsonConstraints? MoreProperties { get; set; }
     public JsonConstraints? UnevaluatedProperties { get; set; }
     public JsonConstraints? PropertyNames { get; set; }
-    public HashSet<string> Required { get; init; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the names of the required properties, numbered from 0.</summary>
+    public Dictionary<string, int> Required { get; set; } = new(StringComparer.Ordinal);
     public List<(string Property, JsonConstraints Object)> Dependencies { get; } = [];
     public (long Min, long Max) PropertyCount { get; set; } = (0, long.MaxValue);
 
@@ -60,8 +62,11 @@ internal sealed class JsonTextPattern(string text)
     public string Text => text;
 
     /// <exception cref="SchemaException">The pattern is invalid, or the match takes too long.</exception>
-    public bool IsMatch(ReadOnlySpan<char> value) =>
-        linear?.IsMatch(value) ?? new JsonPattern(text, SchemaBudget.ForComparison()).IsMatch(value.ToString());
+    public bool IsMatch(ReadOnlySpan<char> value, SchemaBudget? budget)
+    {
+        budget?.Spend(value.Length);
+        return linear?.IsMatch(value) ?? new JsonPattern(text, budget ?? SchemaBudget.ForComparison()).IsMatch(value.ToString());
+    }
 
     private static Regex? Compile(string text)
     {

@@ -102,14 +102,11 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         target.PropertyNames = At(place, "propertyNames");
         target.PropertyCount = RangeOf(place, "Properties");
         if (place.Schema.Find("required", JsonValueKind.Array) is { } required)
-            target.Required.UnionWith(TextsOf(required));
+            target.Required = Numbered(required);
         string[] keywords = isModern ? ["dependentRequired", "dependentSchemas"] : ["dependencies"];
         foreach ((string name, JsonElement needs) in keywords.SelectMany(keyword => MembersOf(place, keyword)))
             target.Dependencies.Add(
-                (
-                    name,
-                    needs.ValueKind == JsonValueKind.Array ? new JsonConstraints { Required = [.. TextsOf(needs)] } : Inner(place, needs)
-                )
+                (name, needs.ValueKind == JsonValueKind.Array ? new JsonConstraints { Required = Numbered(needs) } : Inner(place, needs))
             );
     }
 
@@ -125,6 +122,9 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
         place.Schema.Find(keyword, JsonValueKind.Object) is { } members ? JsonText.PropertiesOf(members) : [];
 
     private static IEnumerable<string> TextsOf(JsonElement array) => array.EnumerateArray().Select(static text => text.ToString());
+
+    private static Dictionary<string, int> Numbered(JsonElement names) =>
+        TextsOf(names).Distinct().Index().ToDictionary(static each => each.Item, static each => each.Index, StringComparer.Ordinal);
 
     private static (long Min, long Max) RangeOf(JsonPlace place, string what, long least = 0) =>
         (

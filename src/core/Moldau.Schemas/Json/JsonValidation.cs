@@ -10,17 +10,22 @@ namespace Moldau.Schemas.Json;
 /// Checks JSON against a schema. A value is a reader at its first token, of which each check gets a copy, so that the usual keywords
 /// allocate nothing.
 /// </summary>
-internal static class JsonValidation
+/// <param name="budget">Counts the work, which references and combinations can make exponential; null for no limit.</param>
+internal readonly struct JsonValidation(SchemaBudget? budget)
 {
     private const int StackChars = 128;
+
+    /// <summary>The steps that a schema counts for, beside the bytes that it reads.</summary>
+    private const int SchemaSteps = 8;
 
     /// <summary>Returns the first violation; null if the value is valid.</summary>
     /// <param name="schema">The schema.</param>
     /// <param name="value">The value.</param>
     /// <param name="evaluated">Gets the positions of the properties or items that a valid value has matched; null if nobody needs them.</param>
-    public static JsonViolation? Check(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated = null)
+    public JsonViolation? Check(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated = null)
     {
         SchemaLimits.CheckStack();
+        budget?.Spend(SchemaSteps + (value.TokenType == JsonTokenType.Number ? value.ValueSpan.Length : 0));
         if (schema.IsFalse)
             return At(value, "is not allowed");
         if (schema.Types is { } types && !HasType(types, value))
@@ -44,7 +49,7 @@ internal static class JsonValidation
         return violation;
     }
 
-    private static JsonViolation? CheckCombinations(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
+    private JsonViolation? CheckCombinations(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
     {
         foreach (JsonConstraints part in schema.All)
         {
@@ -65,7 +70,7 @@ internal static class JsonValidation
             : null;
     }
 
-    private static int CountMatches(JsonConstraints[] parts, Utf8JsonReader value, HashSet<int>? evaluated, out JsonViolation? deepest)
+    private int CountMatches(JsonConstraints[] parts, Utf8JsonReader value, HashSet<int>? evaluated, out JsonViolation? deepest)
     {
         int matches = 0;
         deepest = null;
@@ -80,7 +85,7 @@ internal static class JsonValidation
         return matches;
     }
 
-    private static JsonViolation? CheckObject(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
+    private JsonViolation? CheckObject(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
     {
         foreach ((string property, JsonConstraints needs) in schema.Dependencies)
         {
@@ -89,29 +94,33 @@ internal static class JsonValidation
         }
 
         Span<char> buffer = stackalloc char[StackChars];
-        int count = 0,
-            required = 0;
-        for (Utf8JsonReader member = value; member.Read() && member.TokenType == JsonTokenType.PropertyName; member.Skip(), count++)
+        // Names may repeat, so that a count would not tell whether all required ones are there.
+        Span<bool> present = schema.Required.Count <= StackChars ? stackalloc bool[schema.Required.Count] : new bool[schema.Required.Count];
+        budget?.Spend(present.Length);
+        int count = 0;
+        for (Utf8JsonReader member = value; member.Read() && member.TokenType == JsonTokenType.PropertyName; Skip(ref member), count++)
         {
             ReadOnlySpan<char> name = member.ValueSpan.Length <= StackChars ? buffer[..member.CopyString(buffer)] : member.GetString();
             if (schema.PropertyNames is { } names && Check(names, member) is not null)
                 return At(value, "has a name that propertyNames forbids:", name.ToString());
-            required += schema.Required.GetAlternateLookup<ReadOnlySpan<char>>().Contains(name) ? 1 : 0;
+            budget?.Spend(name.Length);
+            if (schema.Required.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out int place))
+                present[place] = true;
             member.Read();
             if (CheckProperty(schema, name, count, member, evaluated) is { } violation)
                 return violation;
         }
 
-        foreach (string name in schema.Required)
+        foreach ((string name, int place) in schema.Required)
         {
-            if (required < schema.Required.Count && !HasProperty(value, name))
+            if (!present[place])
                 return At(value, "lacks the required property", name);
         }
 
         return IsIn(count, schema.PropertyCount) ? null : At(value, "violates minProperties or maxProperties");
     }
 
-    private static JsonViolation? CheckProperty(
+    private JsonViolation? CheckProperty(
         JsonConstraints schema,
         scoped ReadOnlySpan<char> name,
         int position,
@@ -123,7 +132,7 @@ internal static class JsonValidation
         JsonViolation? violation = isKnown ? Check(declared!, value) : null;
         foreach ((JsonTextPattern pattern, JsonConstraints matching) in schema.PatternProperties)
         {
-            if (!pattern.IsMatch(name))
+            if (!pattern.IsMatch(name, budget))
                 continue;
             isKnown = true;
             violation ??= Check(matching, value);
@@ -137,12 +146,12 @@ internal static class JsonValidation
         return other is null ? violation : Check(other, value);
     }
 
-    private static JsonViolation? CheckArray(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
+    private JsonViolation? CheckArray(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
     {
         HashSet<string>? seen = schema.HasUniqueItems ? [] : null;
         int count = 0,
             contained = 0;
-        for (Utf8JsonReader item = value; item.Read() && item.TokenType != JsonTokenType.EndArray; item.Skip(), count++)
+        for (Utf8JsonReader item = value; item.Read() && item.TokenType != JsonTokenType.EndArray; Skip(ref item), count++)
         {
             if (schema.Contains is { } wanted && Check(wanted, item) is null)
             {
@@ -170,16 +179,17 @@ internal static class JsonValidation
             : null;
     }
 
-    private static JsonViolation? CheckString(JsonConstraints schema, Utf8JsonReader value)
+    private JsonViolation? CheckString(JsonConstraints schema, Utf8JsonReader value)
     {
         if (schema is { Pattern: null, Length: (0, long.MaxValue) })
             return null;
+        budget?.Spend(value.ValueSpan.Length);
         char[] buffer = ArrayPool<char>.Shared.Rent(value.ValueSpan.Length);
         ReadOnlySpan<char> text = buffer.AsSpan(0, value.CopyString(buffer));
         int length = 0;
         foreach (Rune _ in text.EnumerateRunes())
             length++;
-        bool matches = schema.Pattern?.IsMatch(text) != false;
+        bool matches = schema.Pattern?.IsMatch(text, budget) != false;
         ArrayPool<char>.Shared.Return(buffer);
         return !IsIn(length, schema.Length) ? At(value, "violates minLength or maxLength")
             : !matches ? At(value, "does not match the pattern", schema.Pattern!.Text)
@@ -227,11 +237,12 @@ internal static class JsonValidation
             || (type == "number" && types.Contains("integer") && (value.TryGetInt64(out _) || double.IsInteger(value.GetDouble())));
     }
 
-    private static bool IsAmong(ReadOnlySpan<JsonElement> choices, Utf8JsonReader value)
+    private bool IsAmong(ReadOnlySpan<JsonElement> choices, Utf8JsonReader value)
     {
         foreach (JsonElement choice in choices)
         {
             ReadOnlySpan<byte> raw = JsonMarshal.GetRawUtf8Value(choice);
+            budget?.Spend(1);
             bool isEqual = (choice.ValueKind, value.TokenType) switch
             {
                 (JsonValueKind.String, JsonTokenType.String or JsonTokenType.PropertyName) => raw.Contains((byte)'\\')
@@ -249,9 +260,9 @@ internal static class JsonValidation
         return false;
     }
 
-    private static bool HasProperty(Utf8JsonReader value, string name)
+    private bool HasProperty(Utf8JsonReader value, string name)
     {
-        for (; value.Read() && value.TokenType == JsonTokenType.PropertyName; value.Skip())
+        for (; value.Read() && value.TokenType == JsonTokenType.PropertyName; Skip(ref value))
         {
             if (value.ValueTextEquals(name))
                 return true;
@@ -260,7 +271,19 @@ internal static class JsonValidation
         return false;
     }
 
-    private static JsonElement ElementOf(Utf8JsonReader value) => JsonElement.ParseValue(ref value);
+    private void Skip(ref Utf8JsonReader value)
+    {
+        long start = value.TokenStartIndex;
+        value.Skip();
+        budget?.Spend(value.BytesConsumed - start);
+    }
+
+    private JsonElement ElementOf(Utf8JsonReader value)
+    {
+        JsonElement element = JsonElement.ParseValue(ref value);
+        budget?.Spend((long)SchemaSteps * JsonText.SizeOf(element));
+        return element;
+    }
 
     private static bool IsIn(long count, (long Min, long Max) range) => count >= range.Min && count <= range.Max;
 

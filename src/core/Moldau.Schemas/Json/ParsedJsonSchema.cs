@@ -50,11 +50,18 @@ public sealed class ParsedJsonSchema : ParsedSchema
     /// <exception cref="SchemaException">The schema is invalid.</exception>
     public void Validate(ReadOnlySpan<byte> json)
     {
+        if (FindViolation(json, budget: null) is { } violation)
+            throw new SchemaDataException($"the schema forbids the value: {violation}");
+    }
+
+    /// <summary>Returns the place and the keyword by which the schema forbids a value of well-formed JSON; null if it allows the value.</summary>
+    /// <exception cref="SchemaException">The schema is invalid, or the budget is exceeded.</exception>
+    internal string? FindViolation(ReadOnlySpan<byte> json, SchemaBudget? budget)
+    {
         constraints ??= JsonConstraints.Read(OpenDocuments());
         var value = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         value.Read();
-        if (JsonValidation.Check(constraints, value) is { } violation)
-            throw new SchemaDataException($"the schema forbids the value: {violation.Describe(json)}");
+        return new JsonValidation(budget).Check(constraints, value)?.Describe(json);
     }
 
     /// <summary>Returns the schema and those that it uses, for following references.</summary>

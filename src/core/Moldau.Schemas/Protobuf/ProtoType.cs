@@ -49,6 +49,9 @@ internal sealed class ProtoType(ProtoTypeTable table, string fullName)
             .. Message!.Fields.Select(each => ByNumber[each.Number]).Where(HasDefault).Select(static each => each.Field.Number),
         ];
 
+    /// <summary>Gets the fields that each message must have.</summary>
+    public ProtoField[] RequiredFields => field ??= [.. Message!.Fields.Where(static each => each.Label == "required")];
+
     private Dictionary<int, ProtoMember> ByNumber =>
         byNumber ??= (Message?.AllFields ?? [])
             .DistinctBy(static each => each.Number)

@@ -39,6 +39,7 @@ internal static class StartChecks
         if (!complaints.Concern(TopologyKeys))
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));
+        CheckGuardClasses(values, complaints);
         complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => BackupOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
@@ -64,6 +65,15 @@ internal static class StartChecks
             ListenerKeyChecks.Run(values, warnings, complaints);
             SecurityWarnings.Run(values, warnings);
         });
+
+    private static void CheckGuardClasses(ConfigValues values, Complaints complaints)
+    {
+        foreach ((string name, string value) in values.Given.Concat(values.Others).OrderBy(static each => each.Key, StringComparer.Ordinal))
+        {
+            if (GuardClasses.Objection(name, value) is { } reason)
+                complaints.Add(new ConfigException(name, value, reason));
+        }
+    }
 
     private static void CheckNodeId(ConfigValues values)
     {

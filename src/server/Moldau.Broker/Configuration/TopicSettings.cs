@@ -64,11 +64,11 @@ internal sealed class TopicSettings(DynamicConfig config)
     public static LogConfig OfNode(IReadOnlyDictionary<string, string> file) => ToLog(new ConfigLayers(file).Topic(Nothing));
 
     private Resolved Resolve(Resolved? known, ConfigLayers layers, IReadOnlyDictionary<string, string> own) =>
-        known?.Layers == layers && ReferenceEquals(known.Own, own) ? known : new Resolved(layers, own, Read(layers.Topic(own)));
+        known?.Layers == layers && ReferenceEquals(known.Own, own) ? known : new Resolved(layers, own, Read(layers.Topic(own), own));
 
-    private (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
+    private (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values, IReadOnlyDictionary<string, string> own)
     {
-        LogConfig log = WithTier(ToLog(values), values);
+        LogConfig log = WithTier(ToLog(values), values) with { Schemas = SchemaKeys.Of(own) };
         // A mirror follows the log start of its source, which may count retention otherwise: by arrival time, or in other bytes.
         if (log.WriteMode != WriteMode.Clients && !values.Get(TopicKeys.MirrorRetention))
             log = log with { RetentionMs = -1, RetentionBytes = -1 };

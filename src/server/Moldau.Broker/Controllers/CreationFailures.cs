@@ -51,6 +51,7 @@ internal sealed class CreationFailures(TimeProvider time, ILogger logger)
     private static string Remedy(string topic, ErrorCode error) =>
         topic switch
         {
+            _ when error == ErrorCode.PolicyViolation => "Create the topic yourself within its policy, or change the policy",
             _ when error != ErrorCode.InvalidReplicationFactor => "Create the topic yourself, or turn auto.create.topics.enable off",
             TopicNames.ConsumerOffsets => Wait("Consumer groups", "offsets.topic.replication.factor"),
             TopicNames.TransactionState => Wait("Transactions", "transaction.state.log.replication.factor"),

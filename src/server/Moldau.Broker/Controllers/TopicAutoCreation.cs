@@ -6,6 +6,7 @@ using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Control;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Runtime;
@@ -138,8 +139,10 @@ internal sealed class TopicAutoCreation(
         topic.Name = name;
         // -1: the default of the controller, which may be configured differently.
         topic.NumPartitions = options.Values.Has(TopicDefaultKeys.NumPartitions) ? options.Values.Get(TopicDefaultKeys.NumPartitions) : -1;
+        // The client has named no replication factor, so the policy raises this broker's default as it raises that of the controller.
+        int least = TopicPolicies.Of(metadata.Image).For(name)?.LeastFactor ?? 0;
         topic.ReplicationFactor = options.Values.Has(TopicDefaultKeys.DefaultReplicationFactor)
-            ? (short)options.Values.Get(TopicDefaultKeys.DefaultReplicationFactor)
+            ? (short)Math.Max(least, options.Values.Get(TopicDefaultKeys.DefaultReplicationFactor))
             : (short)-1;
     }
 

@@ -32,6 +32,9 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
     /// <summary>Gets or sets whether it has ever written records with implausible timestamps.</summary>
     public bool HasMisdated { get; set; }
 
+    /// <inheritdoc cref="ClientActivity.Rack"/>
+    public string? Rack { get; private set; }
+
     /// <summary>Gets when its last connection was closed.</summary>
     public long LeftMs { get; private set; }
 
@@ -134,6 +137,13 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
         }
     }
 
+    /// <summary>Notes the rack in a Fetch request. Consumers leave it out of single requests, which are meant for the leader.</summary>
+    public void FetchesIn(string rack)
+    {
+        if (Rack is null || (rack.Length is > 0 and <= Limits.ClientNameLength && rack != Rack))
+            Rack = rack.Length <= Limits.ClientNameLength ? rack : "";
+    }
+
     private static T[] WithLatest<T>(T[] list, T? replaced, T latest)
         where T : class => [latest, .. list.Where(each => !ReferenceEquals(each, replaced)).Take(ListLength - 1)];
 
@@ -152,6 +162,7 @@ internal sealed class ClientAccount(ClientIdentity identity, bool isNode, long f
         return sum.ToActivity(identity, counts) with
         {
             IsNode = isNode,
+            Rack = Rack,
             Connections = open.Count,
             FirstMs = firstMs,
             Errors = errors,

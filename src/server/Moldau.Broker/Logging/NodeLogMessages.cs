@@ -43,6 +43,12 @@ internal static partial class NodeLogMessages
     )]
     public static partial void MetricsNotServed(this ILogger logger, int nodeId);
 
+    [LoggerMessage(12500, LogLevel.Warning, "Cannot read when topics were last used, so 'moldau usage' counts from now: {Reason}")]
+    public static partial void ActivityNotRead(this ILogger logger, string reason);
+
+    [LoggerMessage(12501, LogLevel.Warning, "Cannot save when topics were last used, and will try again: {Reason}")]
+    public static partial void ActivityNotSaved(this ILogger logger, string reason);
+
     [LoggerMessage(
         1000,
         LogLevel.Warning,

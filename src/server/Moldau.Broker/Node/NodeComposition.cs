@@ -60,7 +60,10 @@ internal static class NodeComposition
             roles.IsBroker && node.Options.Values.Get(MoldauKeys.DemotionEnable) ? Add(new DelayMeter(node, storage)) : null;
         var outlook = new NodeOutlook(node, storage, parts);
         var reporter = new NodeReporter(node, storage, monitoring.Metrics, integrity, outlook, tiering, backup, delays);
-        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, monitoring.Problems, integrity, backup));
+        UsageSurvey? usage = roles.IsBroker
+            ? new UsageSurvey(node, storage, reporter, Add(new ActivityPart(node, storage)), tiering)
+            : null;
+        TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, monitoring.Problems, usage, integrity, backup));
         Add(new QuotasPart(node));
         if (roles.IsBroker)
             Add(new TelemetryPart(node));

@@ -41,6 +41,16 @@ internal sealed class NodeReporter(
     private long? olderMs,
         newerMs;
 
+    /// <summary>Gets the time over which rates are computed now.</summary>
+    public RateWindow Window
+    {
+        get
+        {
+            lock (gate)
+                return new RateWindow(olderMs ?? startedMs, clients.NowMs);
+        }
+    }
+
     /// <summary>Logs counted repeats of events, and takes a sample if one is due. Returns whether one was.</summary>
     public bool Tick()
     {
@@ -75,7 +85,7 @@ internal sealed class NodeReporter(
     {
         lock (gate)
         {
-            var window = new RateWindow(olderMs ?? startedMs, clients.NowMs);
+            RateWindow window = Window;
             IReadOnlyList<ClientActivity> known = parts.HasFlag(InsightParts.Clients) ? clients.Read(node, window) : [];
             PartitionActivity[] busy = parts.HasFlag(InsightParts.Partitions) ? [.. ReadPartitions(window)] : [];
             return new NodeReport

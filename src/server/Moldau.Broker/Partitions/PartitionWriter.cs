@@ -27,7 +27,8 @@ internal sealed class PartitionWriter(HostedPartition partition, GuardedState sh
         AppendOrigin origin,
         short produceVersion,
         VerificationGuard? guard = null,
-        short transactionVersion = 0
+        short transactionVersion = 0,
+        IRecordCheck? check = null
     )
     {
         while (true)
@@ -35,7 +36,12 @@ internal sealed class PartitionWriter(HostedPartition partition, GuardedState sh
             var epoch = new LeaderEpoch(shared.LeadingEpoch);
             AppendResult result = Append(
                 records,
-                new AppendContext(epoch, origin, produceVersion) { Guard = guard, TransactionVersion = transactionVersion }
+                new AppendContext(epoch, origin, produceVersion)
+                {
+                    Guard = guard,
+                    TransactionVersion = transactionVersion,
+                    Check = check,
+                }
             );
             // The log refuses the append if another epoch has begun meanwhile, in which this node may also lead.
             if (result.Error != ErrorCode.NotLeaderOrFollower || SettledLeadingEpoch() == epoch)

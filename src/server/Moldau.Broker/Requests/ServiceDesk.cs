@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Client;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
 
@@ -13,6 +14,9 @@ internal sealed class ServiceDesk
 {
     /// <summary>Gets the services by name. A request to another one is an ordinary DescribeCluster, as in Apache Kafka.</summary>
     public ConcurrentDictionary<string, ServiceEndpoint> Endpoints { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets or sets the service that has the schemas for validation; null if the host lacks it. Set before the node starts.</summary>
+    public ISchemaSource? Schemas { get; set; }
 
     /// <summary>Returns the service that a request names, and the message for it; null if there is no such service.</summary>
     public (ServiceEndpoint Service, byte[] Message)? CallOf(DescribeClusterRequest request) =>

@@ -28,6 +28,9 @@ internal static class BuiltInServices
             RunsInDrill = true,
         };
 
+    /// <summary>Gets what checks records against their schemas. Each broker has it, since a topic can ask for that at any time.</summary>
+    public static ServiceDefinition Validation { get; } = new("validation", IsBroker) { RunsInDrill = true };
+
     /// <summary>Gets the web console.</summary>
     public static ServiceDefinition Console { get; } =
         new("console", static values => values.Get(ConsoleKeys.Listener) is { Length: > 0 })
@@ -83,7 +86,8 @@ internal static class BuiltInServices
         };
 
     /// <summary>Gets the services of a host that contains only the copy guard, in the order in which they start.</summary>
-    public static IReadOnlyList<ServiceDefinition> All { get; } = [CopyGuard.Definition, Registry, Console, Tables, Mirrors, Balancer];
+    public static IReadOnlyList<ServiceDefinition> All { get; } =
+    [CopyGuard.Definition, Registry, Validation, Console, Tables, Mirrors, Balancer];
 
     /// <summary>Gets the keys of a node and of all services.</summary>
     public static ConfigCatalog Keys => field ??= ServiceSettings.CatalogOf(All);

@@ -22,6 +22,9 @@ public sealed record ClientActivity(ClientIdentity Identity)
     /// <summary>Gets or sets whether it is a node of the cluster, such as a follower.</summary>
     public bool IsNode { get; set; }
 
+    /// <summary>Gets or sets the <c>client.rack</c> of its Fetch requests: empty for none; null if it has not fetched, or that is not reported.</summary>
+    public string? Rack { get; set; }
+
     /// <summary>Gets or sets the number of its open connections; 0 if it has left. Brokers remember such clients for an hour.</summary>
     public int Connections { get; set; }
 

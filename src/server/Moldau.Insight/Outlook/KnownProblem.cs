@@ -24,6 +24,9 @@ public sealed record KnownProblem(string Rule, string Subject, string Text)
     /// <summary>A group has not read records that are close to their retention time.</summary>
     public const string GroupRetention = "group-retention";
 
+    /// <summary>A stored config names a Java class that would guard something, or a controller would not enforce the topic policies.</summary>
+    public const string ProtectionIgnored = "protection-ignored";
+
     /// <summary>The share of <c>retention.ms</c> from which the lag of a group is critical.</summary>
     public const double RetentionShare = 0.75;
 
@@ -32,5 +35,5 @@ public sealed record KnownProblem(string Rule, string Subject, string Text)
 
     /// <summary>Gets the ids of all rules.</summary>
     public static IReadOnlyList<string> Rules { get; } =
-    [CleanupPolicy, TierMetadata, StoreMissing, BrokerAddress, TimestampsWrong, GroupRetention];
+    [CleanupPolicy, TierMetadata, StoreMissing, BrokerAddress, TimestampsWrong, GroupRetention, ProtectionIgnored];
 }

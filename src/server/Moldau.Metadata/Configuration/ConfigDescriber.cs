@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using Moldau.Metadata.Policies;
+
 namespace Moldau.Metadata.Configuration;
 
 /// <summary>Creates the entries of DescribeConfigs responses (KIP-133, KIP-226).</summary>
@@ -8,6 +11,8 @@ namespace Moldau.Metadata.Configuration;
 /// </remarks>
 public sealed class ConfigDescriber(ConfigLayers layers)
 {
+    private TopicPolicies? policies;
+
     /// <summary>Returns the keys of a topic.</summary>
     /// <param name="own">The values set on the topic.</param>
     public IEnumerable<DescribedConfig> Topic(IReadOnlyDictionary<string, string> own)
@@ -23,6 +28,19 @@ public sealed class ConfigDescriber(ConfigLayers layers)
 
         foreach (DescribedConfig unknown in Unknown(ConfigCatalog.Topic, own, ConfigSource.Topic))
             yield return unknown;
+    }
+
+    /// <summary>
+    /// Returns the policy of a topic, for callers that may not read the configs of the cluster; null if it has none. The text has the
+    /// policy's name in front, and spells out each default.
+    /// </summary>
+    public DescribedConfig? PolicyOf(string topic)
+    {
+        if ((policies ??= TopicPolicies.Of(layers.Cluster)).For(topic) is not { Unreadable: null } policy)
+            return null;
+        var inherited = new TopicValues(ImmutableDictionary<string, string>.Empty, key => layers.Fallback(key)?.Text ?? key.DefaultText);
+        string text = PolicyText.Of(policy with { Defaults = policy.DefaultsFor(topic, inherited) });
+        return Describe(PolicyKeys.Policy, $"{policy.Name}: {text}", [], isReadOnly: true);
     }
 
     /// <summary>Returns the keys of the node.</summary>
@@ -105,7 +123,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
         own.TryGetValue(key.Name, out string? text) ? key.Normalize(text) : null;
 
     private static IEnumerable<ConfigKey> Shown(ConfigCatalog catalog, IReadOnlyDictionary<string, string> given) =>
-        catalog.Keys.Where(key => !key.IsInternal || given.ContainsKey(key.Name));
+        catalog.Keys.Where(key => !key.IsListedOnlyIfSet || given.ContainsKey(key.Name));
 
     private static IReadOnlyList<ConfigSynonym> WithOwn(
         ConfigKey key,
@@ -163,7 +181,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
             isSensitive ? null : value,
             synonyms.Count > 0 ? synonyms[0].Source : ConfigSource.Default,
             // As in Kafka, keys with the prefix of a listener are reported as read-only although they can be changed.
-            !ThrottleKeys.TryGet(name, out _),
+            !ThrottleKeys.TryGet(name, out _) && !PolicyKeys.IsKey(name),
             isSensitive,
             key?.Type ?? ConfigType.Unknown,
             key?.Documentation,

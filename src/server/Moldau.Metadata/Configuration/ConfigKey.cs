@@ -34,6 +34,9 @@ public abstract class ConfigKey
     /// <summary>Gets whether the key is left out of Kafka's documentation.</summary>
     public bool IsInternal => Traits.IsInternal;
 
+    /// <summary>Gets whether responses list the key only if it is set, so that tools which copy all keys to Apache Kafka keep working.</summary>
+    public bool IsListedOnlyIfSet => Traits.IsInternal || Traits.IsExtension;
+
     /// <summary>Gets whether the key has no default and must be set.</summary>
     public bool IsRequired => Traits.IsRequired;
 
@@ -158,4 +161,8 @@ public sealed record KeyTraits(
     bool IsRequired,
     KeyEffect Effect,
     IReadOnlyList<string> BrokerKeys
-);
+)
+{
+    /// <summary>Gets whether Apache Kafka lacks the key.</summary>
+    public bool IsExtension { get; init; }
+}

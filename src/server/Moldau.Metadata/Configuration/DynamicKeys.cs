@@ -47,10 +47,12 @@ public static class DynamicKeys
     public static ConfigKey? Find(string name) => Find(name, ConfigCatalog.Broker);
 
     /// <summary>As the other overload, for a node with further keys.</summary>
-    public static ConfigKey? Find(string name, ConfigCatalog catalog) =>
-        ListenerPrefix.TryGetKey(name, out ConfigKey? key) || catalog.TryGet(name, out key) || ThrottleKeys.TryGet(name, out key)
-            ? key
-            : null;
+    public static ConfigKey? Find(string name, ConfigCatalog catalog)
+    {
+        if (ListenerPrefix.TryGetKey(name, out ConfigKey? key) || catalog.TryGet(name, out key) || ThrottleKeys.TryGet(name, out key))
+            return key;
+        return PolicyKeys.IsKey(name) ? PolicyKeys.Policy : null;
+    }
 
     /// <summary>Returns why a key cannot be changed because it decides who can log in, and as whom; null if it does not.</summary>
     /// <remarks>Stored values stay in effect: earlier versions accepted them, and clusters depend on them.</remarks>

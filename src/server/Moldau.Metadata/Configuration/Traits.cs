@@ -19,6 +19,9 @@ public static class Traits
     /// <summary>Marks a key that Kafka leaves out of its documentation.</summary>
     public static KeyTraits Internal(this KeyTraits traits) => traits with { IsInternal = true };
 
+    /// <summary>Marks a key of topics that Apache Kafka does not have.</summary>
+    public static KeyTraits Extension(this KeyTraits traits) => traits with { IsExtension = true };
+
     /// <summary>Sets the broker key that a group key falls back to.</summary>
     public static KeyTraits From(this KeyTraits traits, string brokerKey) => traits with { BrokerKeys = [brokerKey] };
 

@@ -1,25 +1,26 @@
 using Moldau.Metadata.Image;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata.Control;
 
 /// <summary>Handles IncrementalAlterConfigs and AlterConfigs.</summary>
-internal sealed class AlterConfigsControl(ControllerState state, ConfigControl configs)
+internal sealed class AlterConfigsControl(ControllerState state, ConfigControl configs, PolicyControl policies)
 {
     /// <summary>
     /// Handles IncrementalAlterConfigs (key 44), which changes single keys. The changes of a resource are applied together or not at all.
     /// </summary>
     /// <remarks>
     /// Errors by resource: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, BROKER_ID_NOT_REGISTERED, UNSUPPORTED_VERSION
-    /// (unknown type).
+    /// (unknown type), POLICY_VIOLATION.
     /// </remarks>
     /// <param name="resources">The changes; each resource occurs once.</param>
     /// <param name="validateOnly">Whether the changes are only checked.</param>
     /// <param name="isByNode">Whether a node asks, which may change the write mode of a topic.</param>
     internal ControllerResult<IReadOnlyList<ApiError>> Alter(IReadOnlyList<ResourceChanges> resources, bool validateOnly, bool isByNode) =>
-        ForEach(resources, validateOnly, (resource, records) =>
-            configs.Alter(resource.Resource, resource.Changes, isByNode ? ConfigOrigin.Node : ConfigOrigin.User, records)
+        ForEach(resources, validateOnly, (resource, judge, records) =>
+            configs.Alter(resource.Resource, resource.Changes, isByNode ? ConfigOrigin.Node : ConfigOrigin.User, judge, records)
         );
 
     /// <summary>Handles AlterConfigs (key 33), which replaces the whole configuration of a resource.</summary>
@@ -27,14 +28,17 @@ internal sealed class AlterConfigsControl(ControllerState state, ConfigControl c
     /// <param name="resources">The new values; each resource occurs once, and each change is a <see cref="ConfigOperation.Set"/>.</param>
     /// <param name="validateOnly">Whether the changes are only checked.</param>
     internal ControllerResult<IReadOnlyList<ApiError>> Replace(IReadOnlyList<ResourceChanges> resources, bool validateOnly) =>
-        ForEach(resources, validateOnly, (resource, records) => configs.Replace(resource.Resource, resource.Changes, records));
+        ForEach(resources, validateOnly, (resource, judge, records) =>
+            configs.Replace(resource.Resource, resource.Changes, judge, records)
+        );
 
     private ControllerResult<IReadOnlyList<ApiError>> ForEach(
         IReadOnlyList<ResourceChanges> resources,
         bool validateOnly,
-        Func<ResourceChanges, List<MetadataRecord>, ApiError> change
+        Func<ResourceChanges, PolicyJudge, List<MetadataRecord>, ApiError> change
     )
     {
+        PolicyJudge judge = policies.Begin();
         var seen = new HashSet<ConfigResource>();
         var records = new List<MetadataRecord>();
         var errors = new List<ApiError>(resources.Count);
@@ -42,7 +46,7 @@ internal sealed class AlterConfigsControl(ControllerState state, ConfigControl c
         {
             Invariant.That(seen.Add(resource.Resource));
             ApiError error = CheckType(resource.Resource.Type);
-            errors.Add(error.IsFailure ? error : change(resource, records));
+            errors.Add(error.IsFailure ? error : change(resource, judge, records));
         }
 
         AddClearElr(records);

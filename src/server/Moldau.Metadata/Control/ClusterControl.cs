@@ -22,7 +22,7 @@ internal sealed class ClusterControl(
     /// <remarks>
     /// Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION while another incarnation sends heartbeats or may be needed to keep
     /// partitions available, BROKER_ID_NOT_REGISTERED for brokers of a migration, INVALID_REGISTRATION (KIP-858), UNSUPPORTED_VERSION for a
-    /// broker that does not support a finalized feature level, or the mirror topics of which it has replicas.
+    /// broker that does not support a finalized feature level, or the mirror topics and validated topics of which it has replicas.
     /// </remarks>
     internal ControllerResult<BrokerRegistrationResponse> Register(ControllerContext context, BrokerRegistrationRequest request)
     {
@@ -75,6 +75,8 @@ internal sealed class ClusterControl(
         };
         if (!registration.ServesMirrors && MirrorRules.ObjectionTo(request.BrokerId, state.Image) is { } objection)
             return Refuse(ErrorCode.UnsupportedVersion) with { Refusal = objection };
+        if (ReplicaDemand.ObjectionTo(registration, state.Image) is { } unserved)
+            return Refuse(ErrorCode.UnsupportedVersion) with { Refusal = unserved };
         if (!sameIncarnation)
         {
             if (isIntact)

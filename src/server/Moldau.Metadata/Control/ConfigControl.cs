@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 using Moldau.Metadata.Features;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -32,11 +33,13 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
     /// <param name="resource">The resource.</param>
     /// <param name="changes">The changes. If a key occurs several times, the last change counts.</param>
     /// <param name="origin">Who asks, and whether the resource exists.</param>
+    /// <param name="judge">The judge of the request. A new topic is judged by the caller, together with its partitions.</param>
     /// <param name="records">The list to which the records are appended.</param>
     internal ApiError Alter(
         ConfigResource resource,
         ImmutableArray<ConfigChange> changes,
         ConfigOrigin origin,
+        PolicyJudge judge,
         List<MetadataRecord> records
     )
     {
@@ -73,7 +76,10 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             };
         }
 
-        return Apply(resource, current, values, origin, records);
+        // A deleted key returns to the default that its policy declares. Without one, the value that it inherits is judged.
+        if (PolicyOf(resource, judge) is { } policy)
+            FillRemoved(values, current, policy.Defaults.ContainsKey, own => policy.DefaultsFor(resource.Name, judge.ValuesOf(own)));
+        return Apply(resource, current, values, origin, judge, records);
     }
 
     /// <summary>
@@ -138,7 +144,12 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
     /// <summary>
     /// Validates a new configuration that replaces the whole one of a resource, and appends its records. A mirror topic stays one.
     /// </summary>
-    internal ApiError Replace(ConfigResource resource, ImmutableArray<ConfigChange> changes, List<MetadataRecord> records)
+    internal ApiError Replace(
+        ConfigResource resource,
+        ImmutableArray<ConfigChange> changes,
+        PolicyJudge judge,
+        List<MetadataRecord> records
+    )
     {
         ImmutableSortedDictionary<string, string> current = state.Image.Configs.Of(resource);
         var values = new SortedDictionary<string, string?>(StringComparer.Ordinal);
@@ -151,7 +162,30 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             values[change.Name] = change.Value;
         }
 
-        return Apply(resource, current, values, ConfigOrigin.User, records);
+        if (PolicyOf(resource, judge) is { } policy)
+            FillRemoved(values, current, policy.Governs, own => policy.DefaultsFor(resource.Name, judge.ValuesOf(own)));
+        return Apply(resource, current, values, ConfigOrigin.User, judge, records);
+    }
+
+    private static TopicPolicy? PolicyOf(ConfigResource resource, PolicyJudge judge) =>
+        resource.Type == ConfigResourceType.Topic ? judge.Policies.For(resource.Name) : null;
+
+    // Only keys that the topic has lose their value. A default for any other could delete records of a topic that is older than its policy.
+    private static void FillRemoved(
+        SortedDictionary<string, string?> values,
+        ImmutableSortedDictionary<string, string> current,
+        Predicate<string> isFilled,
+        Func<ImmutableSortedDictionary<string, string>, ImmutableSortedDictionary<string, string>> defaultsFor
+    )
+    {
+        ImmutableSortedDictionary<string, string> left = current;
+        foreach ((string name, string? value) in values)
+            left = value is null ? left.Remove(name) : left.SetItem(name, value);
+        foreach ((string name, string value) in defaultsFor(left))
+        {
+            if (current.ContainsKey(name) && isFilled(name))
+                values[name] = value;
+        }
     }
 
     private ApiError Apply(
@@ -159,6 +193,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         ImmutableSortedDictionary<string, string> current,
         SortedDictionary<string, string?> values,
         ConfigOrigin origin,
+        PolicyJudge judge,
         List<MetadataRecord> records
     )
     {
@@ -185,8 +220,37 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         if (!invalid.IsFailure && origin != ConfigOrigin.Creation && resource.Type == ConfigResourceType.Topic)
             invalid = MirrorRules.CheckChange(current, proposed, origin == ConfigOrigin.Node);
         if (!invalid.IsFailure)
+            invalid = CheckEnforced(resource, current, proposed);
+        if (!invalid.IsFailure && origin != ConfigOrigin.Creation && PolicyOf(resource, judge) is not null)
+            invalid = Judge(resource.Name, proposed, judge);
+        if (!invalid.IsFailure)
             records.AddRange(changed);
         return invalid;
+    }
+
+    private ApiError Judge(string topic, ImmutableSortedDictionary<string, string> proposed, PolicyJudge judge)
+    {
+        TopicShape before = judge.ShapeOf(topic, state.Topics.Find(topic)!.Partitions.Values);
+        return judge.Admit(before, before with { Values = judge.ValuesOf(proposed) });
+    }
+
+    private ApiError CheckEnforced(
+        ConfigResource resource,
+        ImmutableSortedDictionary<string, string> current,
+        ImmutableSortedDictionary<string, string> proposed
+    )
+    {
+        if (ProtectionRules.FindKey(resource.Type, proposed.Except(current)) is not { } key)
+            return ApiError.None;
+        if (ProtectionRules.FindLaxController(state.Cluster, quorum.NodeIds.Remove(options.NodeId)) is { } controller)
+            return ProtectionRules.Refusal(key, controller);
+        if (resource.Type != ConfigResourceType.Topic || state.Topics.Find(resource.Name) is not { } topic)
+            return ApiError.None;
+        ReplicaDemand demand = ReplicaDemand.Of(proposed)!;
+        IEnumerable<int> holders = topic.Partitions.Values.SelectMany(static each => each.Replicas).Distinct();
+        return holders.Select(state.Cluster.Broker).FirstOrDefault(broker => broker is not null && !demand.IsMetBy(broker)) is { } lacking
+            ? new ApiError(ErrorCode.InvalidConfig, $"{demand.Explain(lacking.Id)} Upgrade it, or move its replicas of {topic.Name} away.")
+            : ApiError.None;
     }
 
     private ApiError CheckTiering(

@@ -52,7 +52,8 @@ public sealed class Controller
         heartbeats = new BrokerHeartbeats(options.SessionTimeoutMs, options.LocalBroker);
         configs = new ConfigControl(options, state, quorum);
         failures = new FailureDetector(options, state, quorum, heartbeats, configs);
-        alterConfigs = new AlterConfigsControl(state, configs);
+        var policies = new PolicyControl(options, state);
+        alterConfigs = new AlterConfigsControl(state, configs, policies);
         features = new FeatureControl(options, state, quorum, configs);
         var partitions = new PartitionControl(state, configs);
         cluster = new ClusterControl(options, state, quorum, heartbeats, partitions);
@@ -60,12 +61,12 @@ public sealed class Controller
         var demotions = new DemotionControl(options, state, quorum, heartbeats, handOvers, configs, partitions);
         heartbeatControl = new HeartbeatControl(state, cluster, heartbeats, failures, demotions, handOvers, partitions);
         var assignment = new PartitionAssignment(state, partitions, new ReplicaPlacer(state, heartbeats, options.Random));
-        topicCreation = new TopicCreation(options, state, configs, assignment);
+        topicCreation = new TopicCreation(options, state, configs, assignment, policies);
         topicDeletion = new TopicDeletion(options, state);
-        partitionCreation = new PartitionCreation(state, assignment);
+        partitionCreation = new PartitionCreation(state, assignment, policies);
         alterPartition = new AlterPartitionControl(state, cluster, configs, partitions);
         elections = new ElectionControl(state, partitions);
-        reassignments = new ReassignmentControl(state, configs, partitions, assignment);
+        reassignments = new ReassignmentControl(state, configs, partitions, assignment, policies);
         directories = new DirectoryControl(state, cluster, partitions);
         producerIds = new ProducerIdControl(state, cluster);
         clientQuotas = new ClientQuotaControl(state);

@@ -13,18 +13,18 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     /// <param name="replicas">The brokers. The first active one becomes the leader.</param>
     /// <param name="replicationFactor">The replication factor of the partitions before; null for the first.</param>
     /// <param name="number">The number of the partition, for the message.</param>
-    /// <param name="isMirrored">Whether the topic has a write mode, which all its brokers must know.</param>
+    /// <param name="demand">What the brokers of the topic must enforce; null for nothing.</param>
     /// <param name="partition">The partition.</param>
     internal ApiError Manual(
         ImmutableArray<int> replicas,
         int? replicationFactor,
         int number,
-        bool isMirrored,
+        ReplicaDemand? demand,
         out PartitionRegistration? partition
     )
     {
         partition = null;
-        ApiError error = Check(replicas, replicationFactor, isMirrored);
+        ApiError error = Check(replicas, replicationFactor, demand);
         if (error.IsFailure)
             return error;
         partition = New(replicas);
@@ -38,15 +38,20 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     /// <summary>
     /// Creates partitions with replicas that the controller chooses. Returns INVALID_REPLICATION_FACTOR if that is not possible.
     /// </summary>
-    internal ApiError Automatic(int count, short replicationFactor, bool isMirrored, out ImmutableArray<PartitionRegistration> created)
+    internal ApiError Automatic(
+        int count,
+        short replicationFactor,
+        ReplicaDemand? demand,
+        out ImmutableArray<PartitionRegistration> created
+    )
     {
         created = [];
-        ApiError error = placer.Place(count, replicationFactor, isMirrored, out ImmutableArray<ImmutableArray<int>> placed);
+        ApiError error = placer.Place(count, replicationFactor, demand, out ImmutableArray<ImmutableArray<int>> placed);
         if (error.IsFailure)
         {
             string older =
-                isMirrored && state.Cluster.Brokers.Values.Any(static each => !each.ServesMirrors)
-                    ? " Brokers that run Apache Kafka or a release without mirrors do not count."
+                demand is not null && !state.Cluster.Brokers.Values.All(each => demand.IsMetBy(each))
+                    ? $" Brokers that run {demand.Lacking} do not count."
                     : "";
             return error with { Message = $"Unable to replicate the partition {replicationFactor} time(s): {error.Message}{older}" };
         }
@@ -70,7 +75,7 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     }
 
     /// <summary>Checks that the replicas that a client has chosen are different registered brokers.</summary>
-    internal ApiError Check(ImmutableArray<int> replicas, int? replicationFactor, bool isMirrored)
+    internal ApiError Check(ImmutableArray<int> replicas, int? replicationFactor, ReplicaDemand? demand)
     {
         if (replicas.IsEmpty)
             return Invalid("The manual partition assignment includes an empty replica list.");
@@ -81,8 +86,8 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
                 return Invalid($"The manual partition assignment includes broker {id}, but no such broker is registered.");
             if (!broker.HasUncordonedDirectories)
                 return Invalid($"The manual partition assignment includes broker {id}, but all its log directories are cordoned.");
-            if (isMirrored && !broker.ServesMirrors)
-                return Invalid($"Broker {id} runs Apache Kafka or a release without mirrors, and cannot have a replica of a mirror topic.");
+            if (demand?.IsMetBy(broker) == false)
+                return Invalid(demand.Explain(id));
             if (id == previous)
                 return Invalid($"The manual partition assignment includes the broker {id} more than once.");
             previous = id;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Metadata.Image;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -7,18 +8,19 @@ using Moldau.Security;
 namespace Moldau.Metadata.Control;
 
 /// <summary>Handles CreatePartitions.</summary>
-internal sealed class PartitionCreation(ControllerState state, PartitionAssignment assignment)
+internal sealed class PartitionCreation(ControllerState state, PartitionAssignment assignment, PolicyControl policies)
 {
     /// <summary>Handles CreatePartitions (key 37), which adds partitions to topics. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS (no increase, or __remote_log_metadata), INVALID_REPLICA_ASSIGNMENT,
-    /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request, or a
-    /// mirror topic), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request, a
+    /// mirror topic, or the topic's policy), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     internal ControllerResult<CreatePartitionsResponse> Create(ControllerContext context, CreatePartitionsRequest request)
     {
         var records = new List<MetadataRecord>();
         var response = new CreatePartitionsResponse();
+        PolicyJudge judge = policies.Begin();
         // The others do not count, so that the result tells nothing about them.
         var allowed = request
             .Topics.Select(static topic => topic.Name)
@@ -42,14 +44,19 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
                 topic.Name,
                 !allowed.Contains(topic.Name) ? ApiError.Refused(ErrorCode.TopicAuthorizationFailed, ApiKey.CreatePartitions, topic.Name)
                     : tooMany ? new ApiError(ErrorCode.PolicyViolation, "Excessively large number of additional partitions per request.")
-                    : Create(context, topic, records)
+                    : Create(context, topic, judge, records)
             );
         }
 
         return new ControllerResult<CreatePartitionsResponse>(request.ValidateOnly ? [] : records, response, true);
     }
 
-    private ApiError Create(ControllerContext context, CreatePartitionsRequest.CreatePartitionsTopic request, List<MetadataRecord> records)
+    private ApiError Create(
+        ControllerContext context,
+        CreatePartitionsRequest.CreatePartitionsTopic request,
+        PolicyJudge judge,
+        List<MetadataRecord> records
+    )
     {
         if (state.Topics.Find(request.Name) is not { } topic)
             return new ApiError(ErrorCode.UnknownTopicOrPartition);
@@ -70,17 +77,19 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
                 ErrorCode.InvalidPartitions,
                 $"With more partitions of {topic.Name}, tiered segments would no longer be found."
             );
-        bool isMirrored = MirrorRules.IsReadOnly(state.Image, topic.Name);
-        if (isMirrored && !context.Access.IsNode)
+        if (MirrorRules.IsReadOnly(state.Image, topic.Name) && !context.Access.IsNode)
             return new ApiError(ErrorCode.PolicyViolation, $"No partitions can be added: {MirrorRules.Explain(state.Image, topic.Name)}.");
         int additional = request.Count - current;
         PartitionRegistration first = topic.Partitions.Values.First();
 
         // While a partition is reassigned it also has the replicas that leave.
         short replicationFactor = (short)(first.Replicas.Length - first.RemovingReplicas.Length);
+        ReplicaDemand? demand = ReplicaDemand.Of(state.Image, topic.Name);
         ApiError error = request.Assignments is null
-            ? assignment.Automatic(additional, replicationFactor, isMirrored, out ImmutableArray<PartitionRegistration> created)
-            : Manual(request.Assignments, additional, current, replicationFactor, isMirrored, out created);
+            ? assignment.Automatic(additional, replicationFactor, demand, out ImmutableArray<PartitionRegistration> created)
+            : Manual(request.Assignments, additional, current, replicationFactor, demand, out created);
+        if (!error.IsFailure)
+            error = judge.Admit(judge.ShapeOf(topic.Name, []), judge.ShapeOf(topic.Name, created));
         if (!error.IsFailure)
             error = context.TakeQuota(additional);
         if (error.IsFailure)
@@ -96,7 +105,7 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
         int additional,
         int current,
         short replicationFactor,
-        bool isMirrored,
+        ReplicaDemand? demand,
         out ImmutableArray<PartitionRegistration> created
     )
     {
@@ -116,7 +125,7 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
                 [.. given.BrokerIds],
                 replicationFactor,
                 current + result.Count,
-                isMirrored,
+                demand,
                 out PartitionRegistration? partition
             );
             if (error.IsFailure)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Metadata.Image;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -14,17 +15,19 @@ internal sealed class ReassignmentControl(
     ControllerState state,
     ConfigControl configs,
     PartitionControl partitions,
-    PartitionAssignment assignment
+    PartitionAssignment assignment,
+    PolicyControl policies
 )
 {
     /// <summary>Handles AlterPartitionReassignments (key 45), which begins, changes or cancels reassignments.</summary>
     /// <remarks>
     /// Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR (from v1, if the request
-    /// does not allow a change), NO_REASSIGNMENT_IN_PROGRESS.
+    /// does not allow a change), NO_REASSIGNMENT_IN_PROGRESS, POLICY_VIOLATION.
     /// </remarks>
     internal ControllerResult<AlterPartitionReassignmentsResponse> Alter(AlterPartitionReassignmentsRequest request)
     {
         var records = new List<MetadataRecord>();
+        PolicyJudge judge = policies.Begin();
         var response = new AlterPartitionReassignmentsResponse
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,
@@ -37,7 +40,7 @@ internal sealed class ReassignmentControl(
             foreach (AlterPartitionReassignmentsRequest.ReassignablePartition target in topic.Partitions)
             {
                 ImmutableArray<int>? replicas = target.Replicas is { } list ? [.. list] : null;
-                ApiError error = Alter(topic.Name, target.PartitionIndex, replicas, request.AllowReplicationFactorChange, records);
+                ApiError error = Alter(topic.Name, target.PartitionIndex, replicas, request.AllowReplicationFactorChange, judge, records);
                 answer.Partitions.Add(
                     new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
                     {
@@ -75,7 +78,14 @@ internal sealed class ReassignmentControl(
         return response;
     }
 
-    private ApiError Alter(string name, int number, ImmutableArray<int>? replicas, bool mayChangeFactor, List<MetadataRecord> records)
+    private ApiError Alter(
+        string name,
+        int number,
+        ImmutableArray<int>? replicas,
+        bool mayChangeFactor,
+        PolicyJudge judge,
+        List<MetadataRecord> records
+    )
     {
         if (state.Topics.Find(name) is not { } topic)
             return new ApiError(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {name}.");
@@ -90,8 +100,10 @@ internal sealed class ReassignmentControl(
             replicas is null ? partitions.ElectionFor(name) : Election.Online
         );
         ApiError error = replicas is { } wanted
-            ? Begin(change, partition, wanted, mayChangeFactor, MirrorRules.IsReadOnly(state.Image, name))
+            ? Begin(change, partition, wanted, mayChangeFactor, ReplicaDemand.Of(state.Image, name))
             : Cancel(change, partition, topic, number);
+        if (!error.IsFailure && replicas is { Length: var factor })
+            error = Judge(judge, name, partition, factor);
         if (!error.IsFailure && change.Build() is { } record)
             records.Add(record);
         return error;
@@ -102,10 +114,10 @@ internal sealed class ReassignmentControl(
         PartitionRegistration partition,
         ImmutableArray<int> wanted,
         bool mayChangeFactor,
-        bool isMirrored
+        ReplicaDemand? demand
     )
     {
-        ApiError error = assignment.Check(wanted, null, isMirrored);
+        ApiError error = assignment.Check(wanted, null, demand);
         if (error.IsFailure)
             return error;
         int factor = partition.Replicas.Length - partition.RemovingReplicas.Length;
@@ -116,6 +128,14 @@ internal sealed class ReassignmentControl(
 
         (change.AllReplicas, change.Adding, change.Removing) = Reassignment.Of(partition, wanted);
         return ApiError.None;
+    }
+
+    // A move that keeps the replication factor always passes, and so does a cancellation, which the shape has counted already. No bytes
+    // are free before a smaller assignment is complete.
+    private static ApiError Judge(PolicyJudge judge, string topic, PartitionRegistration partition, int factor)
+    {
+        TopicShape before = judge.ShapeOf(topic, [partition]);
+        return judge.Admit(before, before with { Factor = factor, Replicas = Math.Max(before.Replicas, factor) });
     }
 
     private ApiError Cancel(PartitionChangeBuilder change, PartitionRegistration partition, TopicImage topic, int number)

@@ -13,7 +13,12 @@ namespace Moldau.Metadata.Control;
 internal sealed class ReplicaPlacer(ControllerState state, BrokerHeartbeats heartbeats, IControllerRandom random)
 {
     /// <summary>Chooses the replicas of partitions. Returns INVALID_REPLICATION_FACTOR if there are too few brokers.</summary>
-    internal ApiError Place(int partitionCount, short replicationFactor, bool isMirrored, out ImmutableArray<ImmutableArray<int>> placed)
+    internal ApiError Place(
+        int partitionCount,
+        short replicationFactor,
+        ReplicaDemand? demand,
+        out ImmutableArray<ImmutableArray<int>> placed
+    )
     {
         placed = [];
         var racks = new SortedDictionary<string, Rack>(StringComparer.Ordinal);
@@ -22,7 +27,7 @@ internal sealed class ReplicaPlacer(ControllerState state, BrokerHeartbeats hear
             cordoned = 0;
         foreach (BrokerRegistration broker in state.Cluster.Brokers.Values)
         {
-            if (!heartbeats.IsUsable(broker) || (isMirrored && !broker.ServesMirrors))
+            if (!heartbeats.IsUsable(broker) || demand?.IsMetBy(broker) == false)
                 continue;
             if (!broker.HasUncordonedDirectories)
             {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Metadata.Image;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -7,13 +8,19 @@ using Moldau.Security;
 namespace Moldau.Metadata.Control;
 
 /// <summary>Handles CreateTopics.</summary>
-internal sealed class TopicCreation(ControllerOptions options, ControllerState state, ConfigControl configs, PartitionAssignment assignment)
+internal sealed class TopicCreation(
+    ControllerOptions options,
+    ControllerState state,
+    ConfigControl configs,
+    PartitionAssignment assignment,
+    PolicyControl policies
+)
 {
     /// <summary>Handles CreateTopics (key 19). Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
-    /// INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request, or
-    /// the topic of the mirrors), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request, the
+    /// topic of the mirrors, or the topic's policy), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     /// <param name="context">The context. Without access to a topic's configuration, the response does not contain it.</param>
     /// <param name="request">The request.</param>
@@ -31,7 +38,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         bool tooMany = TotalPartitions(request, refused) > Limits.PartitionsPerRequest;
         var names = new SortedSet<string>(StringComparer.Ordinal);
         var duplicates = new SortedSet<string>(request.Topics.Select(t => t.Name).Where(name => !names.Add(name)), StringComparer.Ordinal);
-        var created = new CreatedTopics();
+        var created = new CreatedTopics(policies.Begin());
         foreach (CreateTopicsRequest.CreatableTopic topic in request.Topics)
         {
             if (duplicates.Contains(topic.Name))
@@ -123,20 +130,28 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         if (error.IsFailure)
             return error;
         SortedDictionary<string, string> own = OwnConfigs(topic);
+        AddDefaults(topic.Name, own, created.Judge, hasRecords: restored is not null || MirrorRules.HasMode(own));
         var configRecords = new List<MetadataRecord>();
         error = MirrorRules.CheckCreation(topic.Name, own, context.Access.IsNode, restored is not null);
-        if (!error.IsFailure && topic.Configs.Count > 0)
+        if (!error.IsFailure && topic.Configs.Count + own.Count > 0)
         {
             ImmutableArray<ConfigChange> changes =
             [
                 .. own.Select(static each => new ConfigChange(each.Key, ConfigOperation.Set, each.Value)),
             ];
-            error = configs.Alter(ConfigResource.Topic(topic.Name), changes, ConfigOrigin.Creation, configRecords);
+            error = configs.Alter(ConfigResource.Topic(topic.Name), changes, ConfigOrigin.Creation, created.Judge, configRecords);
         }
 
         if (error.IsFailure)
             return error;
-        error = Assign(topic, MirrorRules.HasMode(own), out ImmutableArray<PartitionRegistration> partitions);
+        error = Assign(
+            topic,
+            ReplicaDemand.Of(own),
+            DefaultFactor(topic.Name, created.Judge),
+            out ImmutableArray<PartitionRegistration> partitions
+        );
+        if (!error.IsFailure)
+            error = created.Judge.Admit(null, TopicShape.Of(topic.Name, created.Judge.ValuesOf(own), partitions));
         if (!error.IsFailure)
             error = context.TakeQuota(partitions.Length);
         if (error.IsFailure)
@@ -151,6 +166,21 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
             records.Add(AsRestored(partitions[number], restored).ToRecord(id, number, state.MetadataVersion));
         return ApiError.None;
     }
+
+    // The records of a restored or mirrored topic exist already, and no default retention may delete them.
+    private static void AddDefaults(string topic, SortedDictionary<string, string> own, PolicyJudge judge, bool hasRecords)
+    {
+        if (judge.Policies.For(topic) is not { } policy)
+            return;
+        foreach ((string key, string value) in policy.DefaultsFor(topic, judge.ValuesOf(own)))
+        {
+            if (!hasRecords || key is not ("retention.ms" or "retention.bytes" or "cleanup.policy"))
+                own[key] = value;
+        }
+    }
+
+    private short DefaultFactor(string topic, PolicyJudge judge) =>
+        short.CreateSaturating(Math.Max(options.DefaultReplicationFactor, judge.Policies.For(topic)?.LeastFactor ?? 0));
 
     // If a key occurs several times, the last value counts.
     private static SortedDictionary<string, string> OwnConfigs(CreateTopicsRequest.CreatableTopic topic)
@@ -226,11 +256,16 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
             : new ApiError(ErrorCode.InvalidTopicException, $"Topic '{name}' collides with existing topic: {colliding}");
     }
 
-    private ApiError Assign(CreateTopicsRequest.CreatableTopic topic, bool isMirrored, out ImmutableArray<PartitionRegistration> partitions)
+    private ApiError Assign(
+        CreateTopicsRequest.CreatableTopic topic,
+        ReplicaDemand? demand,
+        short defaultFactor,
+        out ImmutableArray<PartitionRegistration> partitions
+    )
     {
         partitions = [];
         if (topic.Assignments.Count > 0)
-            return AssignManually(topic, isMirrored, out partitions);
+            return AssignManually(topic, demand, out partitions);
         if (topic.ReplicationFactor is < -1 or 0)
         {
             return new ApiError(
@@ -242,17 +277,12 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         if (topic.NumPartitions is < -1 or 0)
             return new ApiError(ErrorCode.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.");
         int count = topic.NumPartitions == -1 ? options.DefaultPartitions : topic.NumPartitions;
-        return assignment.Automatic(
-            count,
-            topic.ReplicationFactor == -1 ? options.DefaultReplicationFactor : topic.ReplicationFactor,
-            isMirrored,
-            out partitions
-        );
+        return assignment.Automatic(count, topic.ReplicationFactor == -1 ? defaultFactor : topic.ReplicationFactor, demand, out partitions);
     }
 
     private ApiError AssignManually(
         CreateTopicsRequest.CreatableTopic topic,
-        bool isMirrored,
+        ReplicaDemand? demand,
         out ImmutableArray<PartitionRegistration> partitions
     )
     {
@@ -286,7 +316,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
                 [.. given.BrokerIds],
                 replicationFactor,
                 given.PartitionIndex,
-                isMirrored,
+                demand,
                 out PartitionRegistration? partition
             );
             if (error.IsFailure)
@@ -343,12 +373,14 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         }
     }
 
-    /// <summary>Tracks the topics that this request creates, which are not in the image yet, to detect collisions among them.</summary>
-    private sealed class CreatedTopics
+    /// <summary>Tracks the topics that this request creates, which are not in the image yet, for collisions and totals.</summary>
+    private sealed class CreatedTopics(PolicyJudge judge)
     {
         private readonly SortedDictionary<string, string> byUnifiedName = new(StringComparer.Ordinal);
         private readonly SortedSet<string> names = new(StringComparer.OrdinalIgnoreCase);
         private HashSet<string>? existingNames;
+
+        internal PolicyJudge Judge => judge;
 
         internal void Add(string name)
         {

@@ -73,6 +73,10 @@ public sealed record BrokerRegistration
     /// <summary>Gets whether the broker knows the write mode of topics, so that it may have replicas of mirror topics.</summary>
     public bool ServesMirrors => IsMoldau;
 
+    /// <summary>Gets whether the broker checks records against their schemas, so that it may have replicas of topics that ask for that.</summary>
+    public bool ValidatesSchemas =>
+        SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithPolicies;
+
     /// <summary>Gets whether the broker compares its log with that of a leader which may be of another history.</summary>
     public bool ComparesHistories => IsMoldau;
 

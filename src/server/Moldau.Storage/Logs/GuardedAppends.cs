@@ -15,7 +15,7 @@ internal static class GuardedAppends
             return Refuse(log.State);
         ProduceFailure? failure = ProduceValidator.Validate(
             records,
-            log.State.Rules.Options,
+            context.Check is null ? log.State.Rules.Options : log.State.Rules.Options with { Check = context.Check },
             context.ProduceVersion,
             context.Origin,
             log.Directory.NowMs,

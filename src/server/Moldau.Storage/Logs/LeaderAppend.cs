@@ -63,11 +63,11 @@ internal static class LeaderAppend
                     return AppendResult.Fail(verdict.Error, verdict.Message!, start);
                 if (verdict.Duplicate is { } duplicate)
                     return Duplicate(duplicate, context, start);
-                if (verdict.IsFirst && !TryAddProducer(log, header, context))
+                if (verdict.IsFirst && batch.Objection is null && !TryAddProducer(log, header, context))
                     return AppendResult.Fail(ErrorCode.KafkaStorageError, NewProducers.Refusal, start);
             }
 
-            return Write(log, batch, context, marker);
+            return batch.Objection is { } objection ? Refuse(objection, log, header, start) : Write(log, batch, context, marker);
         }
     }
 
@@ -78,6 +78,15 @@ internal static class LeaderAppend
             return AppendResult.Fail(ErrorCode.PolicyViolation, "only its mirror writes to this log", start);
         log.Directory.NewProducers.Admit(log.Partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, isPossible: false);
         return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, "the mirror topic is being made writable", start);
+    }
+
+    // An undecided batch is repeated, and those behind it must not overtake it.
+    private static AppendResult Refuse(ProduceFailure objection, LogState log, in RecordBatchHeader batch, Offset start)
+    {
+        bool isFinal = objection.Error == ErrorCode.InvalidRecord;
+        if (batch.HasProducerId && !log.Producers.Knows(batch.ProducerId))
+            log.Directory.NewProducers.Admit(log.Partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, isPossible: isFinal);
+        return AppendResult.Fail(objection, start) with { IsUndecided = !isFinal };
     }
 
     // Coordinators are never refused: their batches belong to transactions that have begun.

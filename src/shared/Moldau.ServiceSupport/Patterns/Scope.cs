@@ -7,7 +7,20 @@ namespace Moldau.ServiceSupport.Patterns;
 /// </summary>
 internal sealed class Scope
 {
-    private static readonly string[] Nouns = ["topic", "config", "user", "acl", "role", "quota", "schema", "table", "mirror", "connector"];
+    private static readonly string[] Nouns =
+    [
+        "topic",
+        "policy",
+        "config",
+        "user",
+        "acl",
+        "role",
+        "quota",
+        "schema",
+        "table",
+        "mirror",
+        "connector",
+    ];
 
     /// <summary>Stands for all names where a broker is asked whether it hides some.</summary>
     public const string AnyName = "moldau-any-name";

@@ -29,7 +29,12 @@ internal static class TestServices
             PrepareAsync = static context =>
                 RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values) ?? OnFreePort(context.Options)),
         };
-        return new ServiceCatalog(TestClock.Real, options.LoggerFactory, BuiltInServices.With(registry))
+        ServiceDefinition validation = BuiltInServices.Validation with
+        {
+            PrepareAsync = static context =>
+                Task.FromResult<INodeService>(new SchemaValidationService(context, static node => BrokerSchemas.Open(node))),
+        };
+        return new ServiceCatalog(TestClock.Real, options.LoggerFactory, BuiltInServices.With(registry, validation))
         {
             Clients = new ClientOptions
             {

@@ -111,7 +111,13 @@ internal sealed class AclKind : ResourceKind
             )
             {
                 foreach (AclEntry[] some in phase.Chunk(EntriesPerRequest))
-                    planner.Add(new PlanStep([.. some.Select(entry => ChangeOf(action, entry))], () => run(some)) { Phase = phase.Key });
+                    planner.Add(
+                        new PlanStep([.. some.Select(entry => ChangeOf(action, entry))], () => run(some))
+                        {
+                            Phase = phase.Key,
+                            Request = action == ChangeAction.Create ? new AclsAdded(some) : new AclsDeleted(some),
+                        }
+                    );
             }
         }
     }

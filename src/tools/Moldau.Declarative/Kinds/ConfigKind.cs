@@ -157,6 +157,7 @@ internal sealed class ConfigKind : ResourceKind
             new PlanStep([change], () => RunAsync(validateOnly: false))
             {
                 Phase = risks.Count > 0 ? PlanPhase.Defaults : PlanPhase.Resources,
+                Request = new ConfigsAltered(family.ResourceOf(name), changes.ConvertAll(static each => each.Request)),
             }
         );
 

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
+using Moldau.Security;
 using Moldau.ServiceSupport.Patterns;
 using MirrorSource = Moldau.Metadata.Configuration.MirrorSource;
 using TopicKeys = Moldau.Metadata.Configuration.TopicKeys;
@@ -42,10 +43,11 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
 
         try
         {
-            topics.targetSizes = (await target.Admin.Replicas.ListReassignmentsAsync(target.Cancellation)).ToDictionary(
-                static move => move.Partition,
-                static move => move.Replicas.Count - move.Removing.Count
-            );
+            if (await target.MayAsync(AclOperation.Describe))
+                topics.targetSizes = (await target.Admin.Replicas.ListReassignmentsAsync(target.Cancellation)).ToDictionary(
+                    static move => move.Partition,
+                    static move => move.Replicas.Count - move.Removing.Count
+                );
         }
         catch (KafkaException refusal) when (refusal.Code == ErrorCode.ClusterAuthorizationFailed)
         {
@@ -59,6 +61,12 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     /// <exception cref="ResourceException">The caller may not read them.</exception>
     public IReadOnlyList<ConfigEntry> ConfigsOf(string topic) =>
         configs.GetValueOrDefault(topic) ?? throw new ResourceException($"reading the topic '{topic}' needs describe-configs on it");
+
+    /// <summary>Returns whether a topic is known to set keys that a list does not have.</summary>
+    public bool HasOthersThan(string topic, SettingList declared) =>
+        SettingList
+            .Own(configs.GetValueOrDefault(topic, []), ConfigSource.DynamicTopic)
+            .Any(entry => declared.Settings.All(each => each.Key != entry.Name));
 
     /// <summary>Returns the mirror that keeps a topic read-only; null if there is none, or the topic's configs were not read.</summary>
     public string? MirrorOf(string topic) =>

@@ -42,7 +42,7 @@ internal sealed class QuotaKind : ResourceKind
                         .Where(key => fields.IfGiven(key.Item) is not null)
                         .Select(key => new QuotaEntityPart((QuotaEntityType)key.Index, NameOf(fields[key.Item]!))),
                 ],
-                LimitKeys.Where(key => fields[key] is not null).ToDictionary(static key => key, key => fields[key]!.AsPositive())
+                LimitKeys.Where(key => fields[key] is not null).ToDictionary(static key => key, key => LimitOf(key, fields[key]!))
             );
             if (quota.Entity.Count == 0 || quota.Values.Count == 0)
                 throw item.Place.Error("a quota needs a user, a client-id or an ip, and a limit such as producer_byte_rate");
@@ -88,6 +88,14 @@ internal sealed class QuotaKind : ResourceKind
                 })
         );
 
+    private static double LimitOf(string key, YamlValue limit) =>
+        key.EndsWith("_byte_rate", StringComparison.Ordinal)
+        && limit.Text is [.., var last]
+        && char.IsAsciiLetter(last)
+        && limit.AsSize() > 0
+            ? limit.AsSize()
+            : limit.AsPositive();
+
     // Null for {default: true}.
     private static string? NameOf(YamlValue part) =>
         part.Entries is null ? part.AsText()
@@ -129,7 +137,8 @@ internal sealed class QuotaKind : ResourceKind
             {
                 Fields = [.. changes.Select(each => new FieldChange(each.Key, Text(LimitOf(stored, each.Key)), Text(each.Value)))],
             },
-            () => RunAsync(validateOnly: false)
+            () => RunAsync(validateOnly: false),
+            wanted is null ? null : new QuotaSet(any.Entity, [.. changes.Keys.Intersect(wanted.Values.Keys)])
         );
     }
 }

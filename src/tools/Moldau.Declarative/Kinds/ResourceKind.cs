@@ -19,7 +19,18 @@ internal abstract class ResourceKind
     /// <param name="mirrors">The kind for mirrors, likewise. It comes before the topics, which leave its topics to it.</param>
     /// <param name="connectors">The kind for connectors, likewise. It comes last, because they need their topics and permissions.</param>
     public static ResourceKind[] All(ResourceKind tables, ResourceKind mirrors, ResourceKind connectors) =>
-        [new SchemaKind(), new ConfigKind(), mirrors, new TopicKind(), tables, new QuotaKind(), new UserKind(), new AclKind(), connectors];
+        [
+            new SchemaKind(),
+            new ConfigKind(),
+            new PolicyKind(),
+            mirrors,
+            new TopicKind(),
+            tables,
+            new QuotaKind(),
+            new UserKind(),
+            new AclKind(),
+            connectors,
+        ];
 
     /// <summary>Returns the resources of a cluster as a document, without secrets.</summary>
     public static async Task<JsonObject> ExportAsync(IEnumerable<ResourceKind> kinds, ResourceTarget target, Scope scope)

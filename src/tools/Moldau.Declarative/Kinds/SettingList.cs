@@ -31,6 +31,8 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
                 : ListenerPrefix.Normalize(written.Trim());
             if (settings.Exists(other => other.Key == key))
                 throw at.Error($"'{key}' is given twice");
+            if (PolicyKeys.IsKey(key))
+                throw at.Error($"'{key}' is a topic policy: declare it below 'policies'");
             if (IsManaged(key) && key.StartsWith("moldau.", StringComparison.Ordinal))
                 throw at.Error($"'{key}' is set by the cluster itself");
             if (value.IsEmpty)
@@ -58,17 +60,21 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
         own.Select(entry =>
             (
                 entry.Name,
-                entry.Value switch
-                {
-                    null => (JsonNode)Secret.Placeholder("MOLDAU_SECRET", $"{owner}-{entry.Name.Replace('.', '-')}"),
-                    "true" or "false" => JsonValue.Create(entry.Value == "true"),
-                    // Tools that read numbers as doubles would change larger ones.
-                    var text when long.TryParse(text, out long number) && $"{number}" == text && Math.Abs((double)number) < 1L << 53 =>
-                        JsonValue.Create(number),
-                    var text => JsonValue.Create(text),
-                }
+                entry.Value is { } text ? NodeOf(text) : Secret.Placeholder("MOLDAU_SECRET", $"{owner}-{entry.Name.Replace('.', '-')}")
             )
         );
+
+    /// <summary>Returns a value as an export has it.</summary>
+    public static JsonNode NodeOf(string text) =>
+        text switch
+        {
+            "true" or "false" => JsonValue.Create(text == "true"),
+            // Tools that read numbers as doubles would change larger ones.
+            _ when long.TryParse(text, out long number) && $"{number}" == text && Math.Abs((double)number) < 1L << 53 => JsonValue.Create(
+                number
+            ),
+            _ => JsonValue.Create(text),
+        };
 
     /// <summary>Returns the changes that make the entries of a resource those of this list.</summary>
     /// <param name="entries">All entries of the resource.</param>
@@ -121,8 +127,12 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
         );
     }
 
+    /// <summary>Returns the value of a config as brokers take it. Sizes and durations may have a unit.</summary>
+    public static string TextOf(YamlValue value, ConfigKey? key) =>
+        (key is not null && value.Text is { } text ? Amounts.WithoutUnit(key, text) : null) ?? PlainTextOf(value, key);
+
     // Helm and other tools written in Go read all numbers as doubles, and write 604800000 as 6.048e+08, and the largest long as 2^63.
-    private static string TextOf(YamlValue value, ConfigKey? key) =>
+    private static string PlainTextOf(YamlValue value, ConfigKey? key) =>
         key?.Type is ConfigType.Int or ConfigType.Long
         && value.Text?.AsSpan().ContainsAny(".eE") == true
         && decimal.TryParse(value.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number)
@@ -136,6 +146,7 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
         || key == MoldauKeys.MetadataRewound.Name
         || Metadata.Control.MirrorRules.IsKey(key)
         || key == OwnKeys.BalanceRun
+        || PolicyKeys.IsKey(key)
         || key.Contains(".replication.throttled.", StringComparison.Ordinal);
 
     // Brokers accept any key, because it may belong to a plug-in.

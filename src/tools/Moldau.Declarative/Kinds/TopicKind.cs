@@ -18,6 +18,13 @@ internal sealed class TopicKind : ResourceKind
     // Controllers refuse a request with more than 10,000 records.
     private const int RecordsPerRequest = 4000;
 
+    // Fields of a topic that are stored as its configs.
+    private static readonly (string Field, string Key)[] Labels =
+    [
+        ("owner", TopicKeys.Owner.Name),
+        ("description", TopicKeys.Description.Name),
+    ];
+
     private readonly Declared<Topic> declared = new(Noun);
 
     /// <inheritdoc/>
@@ -26,12 +33,12 @@ internal sealed class TopicKind : ResourceKind
     /// <inheritdoc/>
     public override void Read(YamlFields document, ProblemList problems) => declared.Read(document["topics"], problems, static entry =>
         {
-            YamlFields fields = entry.Value.AsFields("partitions", "replicas", "configs");
+            YamlFields fields = entry.Value.AsFields("partitions", "replicas", "configs", "owner", "description", TeamDocuments.Readers);
             return new Topic(
                 entry.Key,
                 fields["partitions"]?.AsNumber(1, int.MaxValue),
                 fields["replicas"]?.AsNumber(1, short.MaxValue),
-                SettingList.Read(entry.Place, fields["configs"], ConfigCatalog.Topic)
+                ReadConfigs(entry.Place, fields)
             );
         });
 
@@ -48,14 +55,15 @@ internal sealed class TopicKind : ResourceKind
         );
         wanted.RemoveAll(topic => IsLeftToMirror(topic, existing, planner));
         CheckCollisions(planner.Problems);
-        PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), planner);
         IReadOnlyList<ConfigEntry> broker = await planner.Target.SettingsAsync() ?? [];
+        var policies = new PolicyView(planner);
+        PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), policies, broker, planner);
+        wanted.RemoveAll(topic => !existing.All.ContainsKey(topic.Name));
+        await policies.ReadAsync(from topic in wanted where existing.HasOthersThan(topic.Name, topic.Configs) select topic.Name);
         List<(Topic Topic, List<SettingChange> Changes)> updates = [];
-        planner.Problems.ForEach(wanted.Where(topic => existing.All.ContainsKey(topic.Name)), topic =>
-            updates.Add((topic, Compare(topic, existing, planner)))
-        );
+        planner.Problems.ForEach(wanted, topic => updates.Add((topic, Compare(topic, existing, policies, planner))));
         foreach ((Topic topic, List<SettingChange> changes) in updates)
-            await PlanUpdateAsync(topic, changes, existing, broker, planner);
+            await PlanUpdateAsync(topic, changes, existing, policies, broker, planner);
         if (!planner.Pruned.Reaches(Noun))
             return;
         await CheckVisibleAsync(planner);
@@ -78,9 +86,30 @@ internal sealed class TopicKind : ResourceKind
                     ["partitions"] = existing.All[name].Partitions.Count,
                     ["replicas"] = existing.ReplicasOf(name),
                 };
-                AddMap(topic, "configs", SettingList.Export(SettingList.Own(existing.ConfigsOf(name), ConfigSource.DynamicTopic), name));
+                List<ConfigEntry> own = [.. SettingList.Own(existing.ConfigsOf(name), ConfigSource.DynamicTopic)];
+                foreach ((string field, string key) in Labels)
+                {
+                    if (own.Find(entry => entry.Name == key) is { Value.Length: > 0 } label && own.Remove(label))
+                        topic[field] = label.Value;
+                }
+
+                AddMap(topic, "configs", SettingList.Export(own, name));
                 return (name, (JsonNode)topic);
             })
+        );
+    }
+
+    private static SettingList ReadConfigs(Place place, YamlFields fields)
+    {
+        IEnumerable<YamlEntry> labels =
+            from label in Labels
+            let value = fields[label.Field]
+            where value is not null
+            select new YamlEntry(label.Key, value.Place, value);
+        return SettingList.Read(
+            place,
+            new YamlValue(place) { Entries = [.. fields["configs"]?.AsMap() ?? [], .. labels] },
+            ConfigCatalog.Topic
         );
     }
 
@@ -125,7 +154,7 @@ internal sealed class TopicKind : ResourceKind
         }
     }
 
-    private static void PlanCreations(List<Topic> topics, Planner planner)
+    private static void PlanCreations(List<Topic> topics, PolicyView policies, IReadOnlyList<ConfigEntry> broker, Planner planner)
     {
         List<(Topic Topic, NewTopic Request, ResourceChange Change)> batch = [];
         long records = 0;
@@ -136,6 +165,8 @@ internal sealed class TopicKind : ResourceKind
             {
                 Configs = configs.ToDictionary(static each => each.Request.Name, static each => each.Request.Value!),
             };
+            if (policies.IsChanging(topic.Name))
+                policies.CheckCreation(request, topic.Configs.Place, broker);
             FieldChange[] numbers =
             [
                 new("partitions", null, topic.Partitions?.ToString()),
@@ -144,16 +175,17 @@ internal sealed class TopicKind : ResourceKind
             // The default number of partitions is not known, and seldom large.
             long size = 1L + (topic.Partitions ?? 50) + configs.Count;
             if ((records += size) > RecordsPerRequest)
-                (records, batch) = (size, AddBatch(batch, planner));
+                (records, batch) = (size, AddBatch(batch, policies, planner));
             FieldChange[] fields = [.. numbers.Where(static each => each.After is not null), .. configs.Select(static each => each.Shown)];
             batch.Add((topic, request, new ResourceChange(ChangeAction.Create, Noun, topic.Name) { Fields = fields }));
         });
-        AddBatch(batch, planner);
+        AddBatch(batch, policies, planner);
     }
 
     // Returns the next batch.
     private static List<(Topic, NewTopic, ResourceChange)> AddBatch(
         List<(Topic Topic, NewTopic Request, ResourceChange Change)> batch,
+        PolicyView policies,
         Planner planner
     )
     {
@@ -169,18 +201,20 @@ internal sealed class TopicKind : ResourceKind
             {
                 foreach (TopicCreation result in await planner.Admin.Topics.CreateAsync(requests, cancellation: planner.Cancellation))
                     result.ThrowIfFailed();
-            }));
+            }) { Request = new TopicsCreated(requests) });
         return [];
 
-        static void Check(TopicCreation result)
+        void Check(TopicCreation result)
         {
+            if (result.Error == ErrorCode.PolicyViolation && policies.IsChanging(result.Name))
+                return;
             if (result.Error == ErrorCode.TopicAlreadyExists)
                 result = result with { Message = "it is not listed, which needs describe on it, or it has just been created" };
             result.ThrowIfFailed();
         }
     }
 
-    private static List<SettingChange> Compare(Topic topic, ExistingTopics existing, Planner planner)
+    private static List<SettingChange> Compare(Topic topic, ExistingTopics existing, PolicyView policies, Planner planner)
     {
         (int partitions, int replicas) = (existing.All[topic.Name].Partitions.Count, existing.ReplicasOf(topic.Name));
         if (topic.Partitions < partitions)
@@ -191,13 +225,15 @@ internal sealed class TopicKind : ResourceKind
                     + $"'moldau topic alter {topic.Name} --replication-factor {wanted}', "
                     + $"or leave 'replicas' out"
             );
-        return topic.Configs.Compare(existing.ConfigsOf(topic.Name), ConfigSource.DynamicTopic, planner);
+        IReadOnlyList<ConfigEntry> entries = existing.ConfigsOf(topic.Name);
+        return policies.WithDefaults(topic.Name, topic.Configs, entries).Compare(entries, ConfigSource.DynamicTopic, planner);
     }
 
     private static async Task PlanUpdateAsync(
         Topic topic,
         List<SettingChange> changes,
         ExistingTopics existing,
+        PolicyView policies,
         IReadOnlyList<ConfigEntry> broker,
         Planner planner
     )
@@ -207,21 +243,7 @@ internal sealed class TopicKind : ResourceKind
         if (changes.Count == 0 && !grows)
             return;
         var resource = new ConfigResource(ConfigResourceType.Topic, topic.Name);
-        async Task RunAsync(bool validateOnly)
-        {
-            if (changes.Count > 0)
-                await planner.Admin.Configs.AlterAsync(
-                    resource,
-                    changes.ConvertAll(static each => each.Request),
-                    validateOnly,
-                    planner.Cancellation
-                );
-            if (grows)
-                (
-                    await planner.Admin.Topics.AddPartitionsAsync(topic.Name, topic.Partitions!.Value, validateOnly, planner.Cancellation)
-                ).ThrowIfFailed();
-        }
-
+        var request = new TopicAltered(topic.Name, changes.ConvertAll(static each => each.Request), grows ? topic.Partitions : null);
         List<FieldChange> fields = changes.ConvertAll(static each => each.Shown);
         List<string> risks = [.. RetentionRisks.OfTopic(changes, existing.ConfigsOf(topic.Name), broker)];
         string id =
@@ -234,7 +256,10 @@ internal sealed class TopicKind : ResourceKind
             risks.Add("more partitions move keys to other partitions, and cannot be removed");
         }
 
-        planner.Check(() => RunAsync(validateOnly: true), topic.Configs.Explain);
+        bool hasNewPolicy = policies.IsChanging(topic.Name);
+        if (hasNewPolicy)
+            policies.CheckChanges(topic.Name, existing.ConfigsOf(topic.Name), request.Changes, topic.Configs.Place, broker);
+        planner.Check(() => ValidateAsync(request, hasNewPolicy, planner), topic.Configs.Explain);
         planner.Add(
             new ResourceChange(ChangeAction.Update, Noun, topic.Name)
             {
@@ -242,8 +267,30 @@ internal sealed class TopicKind : ResourceKind
                 Fields = fields,
                 Risks = risks,
             },
-            () => RunAsync(validateOnly: false)
+            () => AlterAsync(request, validateOnly: false, planner),
+            request
         );
+    }
+
+    private static async Task ValidateAsync(TopicAltered request, bool hasNewPolicy, Planner planner)
+    {
+        try
+        {
+            await AlterAsync(request, validateOnly: true, planner);
+        }
+        catch (KafkaException refusal) when (refusal.Code == ErrorCode.PolicyViolation && hasNewPolicy)
+        {
+            // The plan replaces that policy first.
+        }
+    }
+
+    private static async Task AlterAsync(TopicAltered request, bool validateOnly, Planner planner)
+    {
+        var resource = new ConfigResource(ConfigResourceType.Topic, request.Topic);
+        if (request.Changes.Count > 0)
+            await planner.Admin.Configs.AlterAsync(resource, request.Changes, validateOnly, planner.Cancellation);
+        if (request.Partitions is { } total)
+            (await planner.Admin.Topics.AddPartitionsAsync(request.Topic, total, validateOnly, planner.Cancellation)).ThrowIfFailed();
     }
 
     // Brokers do not list the topics that a user may not describe, so that the plan would seem to leave nothing to delete.
@@ -283,12 +330,16 @@ internal sealed class TopicKind : ResourceKind
                 Id = existing.IdOfRecords(name),
                 Risks = ["all its records are deleted"],
             };
-            planner.Add(change, async () =>
-            {
-                ItemResult result = (await planner.Admin.Topics.DeleteAsync([name], planner.Cancellation))[0];
-                if (result.Error != ErrorCode.UnknownTopicOrPartition)
-                    result.ThrowIfFailed();
-            });
+            planner.Add(
+                change,
+                async () =>
+                {
+                    ItemResult result = (await planner.Admin.Topics.DeleteAsync([name], planner.Cancellation))[0];
+                    if (result.Error != ErrorCode.UnknownTopicOrPartition)
+                        result.ThrowIfFailed();
+                },
+                new TopicDeleted(name)
+            );
         }
     }
 

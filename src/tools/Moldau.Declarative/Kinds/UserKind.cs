@@ -96,7 +96,10 @@ internal sealed class UserKind : ResourceKind
                 Id = ids[(each.User, each.Mechanism)].FirstOrDefault(),
                 Risks = [IsCaller(each.User, planner) ? "you are this user, and may be locked out" : "its password cannot be restored"],
             }
-            select new PlanStep([change], () => planner.Admin.ScramUsers.DeleteAsync(each.User, each.Mechanism, planner.Cancellation));
+            select new PlanStep([change], () => planner.Admin.ScramUsers.DeleteAsync(each.User, each.Mechanism, planner.Cancellation))
+            {
+                Request = new CredentialDeleted(each.User),
+            };
     }
 
     private static List<PlanStep> PlanUser(string name, User user, ScramUser[] existing, Planner planner)
@@ -130,6 +133,9 @@ internal sealed class UserKind : ResourceKind
             };
             steps.Add(
                 new PlanStep([change], () => planner.Admin.ScramUsers.SetAsync(name, password, mechanism, iterations, planner.Cancellation))
+                {
+                    Request = new PasswordSet(name, IsNew: stored is null),
+                }
             );
         }
 

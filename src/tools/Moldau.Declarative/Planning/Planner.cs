@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Declarative.Kinds;
+using Moldau.Metadata.Policies;
 using Moldau.Security;
 using Moldau.ServiceSupport.Patterns;
 
@@ -29,6 +30,9 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
 
     /// <summary>Gets the names of mirrors by the topics that they copy, have copied, or will copy after this plan.</summary>
     public Dictionary<string, string> MirrorTopics { get; } = [];
+
+    /// <summary>Gets or sets the topic policies before and after this plan; null if it changes none.</summary>
+    public (TopicPolicies Before, TopicPolicies After)? Policies { get; set; }
 
     /// <inheritdoc cref="ResourcePlan.Drift"/>
     public List<string> Drift { get; } = [];
@@ -82,7 +86,8 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
 
     public void Add(PlanStep step) => steps.Add(step);
 
-    public void Add(ResourceChange change, Func<Task> run) => steps.Add(new PlanStep([change], run));
+    public void Add(ResourceChange change, Func<Task> run, PlannedRequest? request = null) =>
+        steps.Add(new PlanStep([change], run) { Request = request });
 
     /// <summary>Returns whether the plan creates a resource.</summary>
     public bool Creates(string kind, string name) =>

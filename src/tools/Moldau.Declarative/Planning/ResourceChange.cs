@@ -36,11 +36,17 @@ internal sealed record ResourceChange(ChangeAction Action, string Kind, string N
 internal sealed record PlanStep(IReadOnlyList<ResourceChange> Changes, Func<Task> Run)
 {
     public PlanPhase Phase { get; init; }
+
+    /// <summary>Gets what the call asks; null if no command has a check for that.</summary>
+    public PlannedRequest? Request { get; init; }
 }
 
 /// <summary>Specifies when a step runs. Within a phase, deletions come last.</summary>
 internal enum PlanPhase
 {
+    /// <summary>Topic policies, which decide about the topics of the same plan.</summary>
+    Policies = -1,
+
     Resources,
 
     /// <summary>Defaults that destroy records, after the topics have got the configs that protect them.</summary>

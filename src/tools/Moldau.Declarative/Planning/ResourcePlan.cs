@@ -16,6 +16,9 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
 
     public IReadOnlyList<ResourceChange> Changes { get; } = [.. steps.SelectMany(static step => step.Changes)];
 
+    /// <summary>Gets the requests of the steps, as far as commands have checks for them.</summary>
+    public IEnumerable<PlannedRequest> Requests => steps.Select(static step => step.Request).OfType<PlannedRequest>();
+
     /// <summary>Gets the consequences that need consent, each with its resource.</summary>
     public IReadOnlyList<string> Risks => [.. Changes.SelectMany(static change => change.Risks.Select(risk => $"{change}: {risk}"))];
 

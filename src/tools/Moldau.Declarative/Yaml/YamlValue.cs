@@ -44,6 +44,10 @@ internal sealed record YamlValue(Place Place)
             ? number
             : throw Expected("a number above 0");
 
+    /// <summary>Returns a number of bytes, which may have a unit.</summary>
+    public long AsSize() =>
+        Text is not null && Amounts.TryParseSize(Text, out long bytes) ? bytes : throw Expected("a size such as 500K or 2M");
+
     public bool AsFlag() => bool.TryParse(Text, out bool flag) ? flag : throw Expected("true or false");
 
     /// <summary>Returns the value of one of some words.</summary>

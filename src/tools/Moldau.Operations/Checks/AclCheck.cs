@@ -12,8 +12,14 @@ internal static class AclCheck
     public static async Task BeforeAdditionAsync(ChangeCheck check, IReadOnlyList<AclEntry> entries, bool areLiteral)
     {
         Array.ForEach(AclArguments.Validate(entries, areLiteral), check.Warn);
+        await OfEffectAsync(check, entries, deleted: []);
+    }
+
+    /// <summary>Warns of the effect of valid entries that are added while others are deleted.</summary>
+    public static async Task OfEffectAsync(ChangeCheck check, IReadOnlyList<AclEntry> entries, IReadOnlyList<AclEntry> deleted)
+    {
         await LiveClients.WarnOfAccessAsync(check, [.. entries.Where(static each => each.Permission == AclPermission.Deny)]);
-        await check.RunAsync("whether a deny ACL overrides it", () => WarnOfDeniesAsync(check, entries));
+        await check.RunAsync("whether a deny ACL overrides it", () => WarnOfDeniesAsync(check, entries, deleted));
     }
 
     /// <summary>Warns before the entries that a function finds are deleted.</summary>
@@ -22,7 +28,7 @@ internal static class AclCheck
             await LiveClients.WarnOfAccessAsync(check, [.. (await find()).Where(static each => each.Permission == AclPermission.Allow)])
         );
 
-    private static async Task WarnOfDeniesAsync(ChangeCheck check, IEnumerable<AclEntry> entries)
+    private static async Task WarnOfDeniesAsync(ChangeCheck check, IEnumerable<AclEntry> entries, IReadOnlyList<AclEntry> deleted)
     {
         foreach (
             var same in entries
@@ -38,7 +44,7 @@ internal static class AclCheck
             };
             foreach (AclEntry deny in await check.Cluster.Admin.Acls.DescribeAsync(filter, check.Cluster.Cancellation))
             {
-                if (deny.Permission == AclPermission.Deny && same.Any(allow => Overrides(deny, allow)))
+                if (deny.Permission == AclPermission.Deny && !deleted.Contains(deny) && same.Any(allow => Overrides(deny, allow)))
                     check.Warn($"this ACL still overrides what is allowed: {AclText.Of(deny)}");
             }
         }

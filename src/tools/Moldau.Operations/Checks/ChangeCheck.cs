@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Insight;
 
 namespace Moldau.Operations.Checks;
 
@@ -15,6 +16,9 @@ internal sealed class ChangeCheck(IClusterAccess cluster, Action<string> warn, A
     public const int NamesMax = 20;
 
     public IClusterAccess Cluster => cluster;
+
+    /// <summary>Gets or sets the answer of <see cref="LiveClients.ReadAsync"/>, which all checks of one change share.</summary>
+    public Task<ClientActivity[]?>? Clients { get; set; }
 
     public void Warn(string text) => warn(text);
 

@@ -13,8 +13,17 @@ internal static class LiveClients
     public const string Question = "which clients are affected";
 
     /// <summary>Returns the clients of the last hour, without this command or the console; null if no broker reports any.</summary>
-    public static async Task<ClientActivity[]?> ReadAsync(ChangeCheck check)
+    public static Task<ClientActivity[]?> ReadAsync(ChangeCheck check) => check.Clients ??= AskAsync(check);
+
+    private static async Task<ClientActivity[]?> AskAsync(ChangeCheck check)
     {
+        // A refused request would look like an ACL that the user lacks.
+        if (!(await check.Cluster.Admin.Acls.ClusterOperationsAsync(check.Cluster.Cancellation)).Contains(AclOperation.Describe))
+        {
+            check.Unknown(Question, ClusterInsight.Forbidden);
+            return null;
+        }
+
         ClusterInsight insight = await InsightReader.ReadAsync(check.Cluster, InsightParts.Clients, check.Cluster.Timeout);
         foreach (string gap in insight.Gaps)
             check.Unknown(Question, gap);

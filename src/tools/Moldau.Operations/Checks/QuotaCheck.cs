@@ -9,16 +9,32 @@ namespace Moldau.Operations.Checks;
 internal static class QuotaCheck
 {
     /// <summary>Names the clients that the quotas of an entity limit, and warns if these are nobody, or not those that may be meant.</summary>
-    public static async Task RunAsync(ChangeCheck check, IReadOnlyList<QuotaEntityPart> entity, IEnumerable<string> keys)
+    public static Task RunAsync(ChangeCheck check, IReadOnlyList<QuotaEntityPart> entity, IEnumerable<string> keys) =>
+        RunAsync(check, entity, keys, isInFile: false);
+
+    /// <summary>Does the same for a quota in a file. That of a user who is created with it cannot limit anybody yet.</summary>
+    public static Task OfFileAsync(
+        ChangeCheck check,
+        IReadOnlyList<QuotaEntityPart> entity,
+        IEnumerable<string> keys,
+        IReadOnlySet<string> newUsers
+    ) =>
+        entity is [{ Type: QuotaEntityType.User, Name: { } user }] && newUsers.Contains(user)
+            ? Task.CompletedTask
+            : RunAsync(check, entity, keys, isInFile: true);
+
+    private static async Task RunAsync(ChangeCheck check, IReadOnlyList<QuotaEntityPart> entity, IEnumerable<string> keys, bool isInFile)
     {
         ClientActivity[]? known = null;
         await check.RunAsync(LiveClients.Question, async () => known = await LiveClients.ReadAsync(check));
         ClientActivity[] covered = [.. known?.Where(each => QuotaReach.Covers(entity, each.Identity)) ?? []];
         if (entity is [{ Type: QuotaEntityType.ClientId, Name: { } id }] && DefaultClientIds.Contains(id))
-            check.Warn($"'{id}' is a default client id, so all applications that set none share this quota. --user narrows it");
+            check.Warn(
+                $"'{id}' is a default client id, so all applications that set none share this quota. {(isInFile ? "A user" : "--user")} narrows it"
+            );
         if (covered.Length > 0)
             await check.RunAsync("which quotas take precedence", () => NameAsync(check, entity, keys, covered));
-        else if (entity.Select(QuotaReach.ExplainSpelling).OfType<string>().FirstOrDefault() is { } spelling)
+        else if (entity.Select(part => QuotaReach.ExplainSpelling(part, isInFile)).OfType<string>().FirstOrDefault() is { } spelling)
             check.Warn($"this quota limits nobody: {spelling}");
         else if (known is not null && entity.Any(static part => part.Name is not null))
             check.Warn(

@@ -109,7 +109,22 @@ internal static class RuleNames
     /// <summary>A log directory is one of Kafka's defaults in <c>/tmp</c>. It is a notice.</summary>
     public const string DiskTemporary = "disk-temporary";
 
+    /// <summary>
+    /// A stored config names a Java class that would guard something, such as a principal builder, and that Moldau cannot run. Or a
+    /// controller would not enforce the [topic policies](topic-policies.md) and the placement of topics with schema validation.
+    /// </summary>
+    /// <remarks>Moldau only. Alert: <c>MoldauMisconfigured</c>.</remarks>
+    public const string ProtectionIgnored = "protection-ignored";
+
+    /// <summary>A topic violates its [policy](topic-policies.md), or the topics of a policy exceed its totals. They keep working.</summary>
+    /// <remarks>Moldau only.</remarks>
+    public const string PolicyViolated = "policy-violated";
+
     // What will run out or expire?
+
+    /// <summary>Compacted or unlimited topics have made a team store more than the total of bytes in its policy.</summary>
+    /// <remarks>Moldau only.</remarks>
+    public const string PolicyOutgrown = "policy-outgrown";
 
     /// <summary>
     /// Three quarters are used of a broker's file descriptors, connections, fetch or share sessions, <see href="memory.md#state">memory for
@@ -366,6 +381,12 @@ internal static class RuleNames
     public const string TransactionFailing = "transaction-failing";
 
     // Clients
+
+    /// <summary>
+    /// A consumer reads 100 KiB/s or more from brokers in other racks, although its own rack has a replica of these topics. It is a notice.
+    /// </summary>
+    /// <remarks>Moldau only.</remarks>
+    public const string CrossZoneReads = "cross-zone-reads";
 
     /// <summary>
     /// One partition got more than half of the records and twice its share (85 % with two partitions), out of at least 200 during the

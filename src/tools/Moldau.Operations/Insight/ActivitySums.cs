@@ -41,6 +41,7 @@ internal static class ActivitySums
         {
             Nodes = [.. same.SelectMany(static each => each.Nodes).Order()],
             IsNode = same.Any(static each => each.IsNode),
+            Rack = same.Select(static each => each.Rack).Max(StringComparer.Ordinal),
             Connections = same.Sum(static each => each.Connections),
             FirstMs = same.Min(static each => each.FirstMs),
             LastMs = same.Max(static each => each.LastMs),

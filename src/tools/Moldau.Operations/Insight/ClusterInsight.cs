@@ -27,6 +27,9 @@ internal sealed record SilentNode(int Node, SilenceCause Cause, string Detail = 
 /// <param name="Silent">The brokers without an answer, by node.</param>
 internal sealed record ClusterInsight(IReadOnlyList<NodeReport> Reports, IReadOnlyList<SilentNode> Silent)
 {
+    /// <summary>The gap of a user who may not ask.</summary>
+    public const string Forbidden = "Events, clients and traffic need the permission Describe on the cluster.";
+
     /// <summary>Gets whether any broker has answered.</summary>
     public bool IsAvailable => Reports.Count > 0;
 
@@ -90,7 +93,7 @@ internal sealed record ClusterInsight(IReadOnlyList<NodeReport> Reports, IReadOn
         {
             SilenceCause.Unsupported =>
                 $"{brokers} {(isOne ? "does" : "do")} not report events, clients or traffic: Apache Kafka and earlier releases of Moldau have no API for that.",
-            SilenceCause.Forbidden => "Events, clients and traffic need the permission Describe on the cluster.",
+            SilenceCause.Forbidden => Forbidden,
             _ => $"{brokers} {(isOne ? "is" : "are")} left out: {nodes[0].Detail}.",
         };
     }

@@ -24,7 +24,7 @@ internal static class QuotaReach
         RankOf(one).CompareTo(RankOf(other)) < 0;
 
     /// <summary>Returns why a name that is written as in an ACL limits nobody, and what to write; null if it looks right.</summary>
-    public static string? ExplainSpelling(QuotaEntityPart part)
+    public static string? ExplainSpelling(QuotaEntityPart part, bool isInFile = false)
     {
         string option = part.Type switch
         {
@@ -32,16 +32,16 @@ internal static class QuotaReach
             QuotaEntityType.ClientId => "client-id",
             _ => "ip",
         };
+        string byDefault = isInFile ? $"'{option}: {{default: true}}'" : $"--default-{option}";
         return part.Name?.Trim().Split(':', 2) switch
         {
-            ["*"] or [_, "*"] =>
-                $"a quota takes '{part.Name}' literally. For everybody without a quota of their own, use --default-{option}",
+            ["*"] or [_, "*"] => $"a quota takes '{part.Name}' literally. For everybody without a quota of their own, use {byDefault}",
             [var type, var name] when option == "user" && type.Equals("User", StringComparison.OrdinalIgnoreCase) && !name.Contains('*') =>
-                $"unlike an ACL, a quota names a user without '{type}:'. Use --user {name}",
+                $"unlike an ACL, a quota names a user without '{type}:'. Use {(isInFile ? $"'user: {name}'" : $"--user {name}")}",
             [var type, _] when option == "user" && type.Equals("Role", StringComparison.OrdinalIgnoreCase) =>
                 "roles have no quotas. Set one for each member",
             not null when part.Name.AsSpan().ContainsAny("*?") =>
-                $"quotas have no patterns, and take '{part.Name}' literally. Set one for each name, or use --default-{option}",
+                $"quotas have no patterns, and take '{part.Name}' literally. Set one for each name, or use {byDefault}",
             _ => null,
         };
     }

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
+using Moldau.Operations.Usage;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -13,7 +14,7 @@ internal static class ShownSizes
 {
     /// <summary>The explanation of a missing size.</summary>
     public const string WhyUnknown =
-        "A size is shown if all brokers with a replica report it in time, and only to users who may describe the cluster.";
+        "A size is shown if all brokers with a replica report it in time. That of a single replica needs describe on the cluster.";
 
     /// <summary>How long a page waits for figures that it can do without.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
@@ -29,6 +30,9 @@ internal static class ShownSizes
     )
     {
         Dictionary<(int, TopicPartition), long> replicas = await OfReplicasAsync(cluster, topics.SelectMany(ReplicasOf), silent);
+        // Kafka's API needs a permission on the cluster, and Moldau's own report only one on the topic.
+        if (replicas.Count == 0 && topics.Count > 0 && silent is not { Count: > 0 })
+            return (await ClusterUsage.ReadAsync(cluster, topics, LongestWait)).Sizes();
         return topics
             .Where(topic => topic.Partitions.Count > 0 && ReplicasOf(topic).All(replicas.ContainsKey))
             .ToDictionary(static topic => topic.Name, topic => ReplicasOf(topic).Sum(replica => replicas[replica]), StringComparer.Ordinal);

@@ -32,6 +32,7 @@ internal static class TopicPage
         var health = new TopicHealth(policy.MinIsr ?? 1, page.SilentBrokers);
         string encoding = EncodingOf(await Html.OrNullAsync(schemas));
         PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds, bar => WriteActions(html, bar, topic, settings, encoding));
+        WriteLabels(html, policy);
         WriteLinks(html, topic, await tables);
         WriteMirror(html, settings);
         WriteFigures(html, topic, health.CellOf(topic), partitions.Records, await sizes, policy);
@@ -49,6 +50,14 @@ internal static class TopicPage
         html.Write($"<h2>Configuration</h2>");
         await html.TryAsync(async () => WriteSettings(html, await reading));
         PageFrame.End(html);
+    }
+
+    private static void WriteLabels(Html html, TopicPolicy policy)
+    {
+        if (policy.Description is { Length: > 0 } description)
+            html.Write($"<p>{description}</p>");
+        if (policy.Owner is { Length: > 0 } owner)
+            html.Write($"<p class=\"hint\">Owner: <a href=\"topics?q={Uri.EscapeDataString(owner)}\">{owner}</a></p>");
     }
 
     private static void WriteLinks(Html html, TopicMetadata topic, string[] tables)

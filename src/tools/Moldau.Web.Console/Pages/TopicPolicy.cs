@@ -15,7 +15,18 @@ internal sealed class TopicPolicy(IReadOnlyList<ConfigEntry> settings)
 {
     private const int TopicsPerRequest = 500;
 
-    private static readonly string[] Keys = [TopicKeys.CleanupPolicy, TopicKeys.RetentionMs, TopicKeys.RetentionBytes, TopicKeys.MinIsr];
+    private static readonly string OwnerKey = Metadata.Configuration.TopicKeys.Owner.Name,
+        DescriptionKey = Metadata.Configuration.TopicKeys.Description.Name;
+
+    private static readonly string[] Keys =
+    [
+        TopicKeys.CleanupPolicy,
+        TopicKeys.RetentionMs,
+        TopicKeys.RetentionBytes,
+        TopicKeys.MinIsr,
+        OwnerKey,
+        DescriptionKey,
+    ];
 
     private static readonly (long Ms, string Name)[] Units = [(86_400_000, "days"), (3_600_000, "h"), (60_000, "min"), (1000, "s")];
 
@@ -51,6 +62,12 @@ internal sealed class TopicPolicy(IReadOnlyList<ConfigEntry> settings)
 
     /// <summary>Gets <c>min.insync.replicas</c>; null if it is unknown.</summary>
     public int? MinIsr => (int?)Limit(TopicKeys.MinIsr);
+
+    /// <summary>Gets who is responsible for the topic; null if that is not set or not known.</summary>
+    public string? Owner => ValueOf(OwnerKey);
+
+    /// <summary>Gets what the topic contains; null if that is not set or not known.</summary>
+    public string? Description => ValueOf(DescriptionKey);
 
     private string? Policy => ValueOf(TopicKeys.CleanupPolicy);
 

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -14,12 +15,13 @@ internal static class TopicsPage
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         var list = new NamedList(page, PageSize);
-        ListedTopic[] topics = list.Select(
-            (await page.Cluster.Admin.Topics.ListNamesAsync(page.Cluster.Cancellation)).Where(topic =>
+        ListedTopic[] listed =
+        [
+            .. (await page.Cluster.Admin.Topics.ListNamesAsync(page.Cluster.Cancellation)).Where(topic =>
                 list.ShowsInternal || !InternalNames.HasTopic(topic.Name, topic.IsInternal)
             ),
-            static topic => topic.Name
-        );
+        ];
+        (ListedTopic[] topics, int unsearched) = await SearchAsync(page, list, listed);
         TopicMetadata[] needed = [.. list.Needed(topics).Select(static topic => topic.Describe())];
         HashSet<int> silent = [];
         Task<Dictionary<string, TopicPolicy>> reading = TopicPolicy.ReadAsync(page.Cluster, [.. needed.Select(static topic => topic.Name)]);
@@ -28,7 +30,7 @@ internal static class TopicsPage
         // Sorting a long list reads all of its topics.
         PageFrame.Begin(html, "Topics", "topics", needed.Length > PageSize ? 0 : RefreshSeconds, bar => WriteActions(html, bar));
         html.Write($"<form action=\"topics\">");
-        list.WriteField(html, "Name", "orders-*");
+        list.WriteField(html, "Name, owner or description", "orders-*");
         list.WriteInternalField(html);
         html.Write($"<button>Show</button></form>");
         list.Write(
@@ -38,6 +40,10 @@ internal static class TopicsPage
             "topic",
             "There are no topics that you may see. A producer or 'moldau topic create NAME' creates one."
         );
+        if (unsearched > 0)
+            html.Write(
+                $"<p class=\"hint\">Only the names of {Numbers.Of(unsearched, "topic")} were searched: owner and description need describe-configs, and must arrive in time.</p>"
+            );
         if (sizes.Count < needed.Length)
             ShownSizes.WriteWhyUnknown(html, silent);
         if (policies.Count < needed.Length)
@@ -48,6 +54,19 @@ internal static class TopicsPage
             html.Write($"<p class=\"hint\">A size under Retention is the limit of each partition.</p>");
         TrafficCharts.WriteWhyNoBytes(html, page.Trends);
         PageFrame.End(html);
+    }
+
+    // Returns also the number of topics whose owner and description are not known. A pattern applies to names only.
+    private static async Task<(ListedTopic[] Found, int Unsearched)> SearchAsync(PageRequest page, NamedList list, ListedTopic[] topics)
+    {
+        ListedTopic[] byName = list.Select(topics, static topic => topic.Name);
+        if (list.Wanted.Length == 0 || NamePatterns.IsPattern(list.Wanted))
+            return (byName, 0);
+        string[] others = [.. topics.Select(static topic => topic.Name).Except(byName.Select(static topic => topic.Name))];
+        Dictionary<string, TopicPolicy> labels = await TopicPolicy.ReadAsync(page.Cluster, others);
+        string TextOf(ListedTopic topic) =>
+            labels.TryGetValue(topic.Name, out TopicPolicy? known) ? $"{known.Owner}\n{known.Description}" : topic.Name;
+        return (list.Select(topics, TextOf), others.Length - labels.Count);
     }
 
     private static void WriteActions(Html html, ActionBar bar) =>
@@ -75,7 +94,9 @@ internal static class TopicsPage
         Dictionary<string, TopicPolicy> policies
     )
     {
-        var table = new Table(
+        bool hasOwners = policies.Values.Any(static each => (each.Owner ?? each.Description) is not null);
+        Column[] labels = hasOwners ? [new("Owner", "owner"), new("Description", "description")] : [];
+        var table = new Table([
             new("Topic", "name"),
             new("Partitions", "partitions", true),
             new("Replicas", "replicas", true),
@@ -85,13 +106,15 @@ internal static class TopicsPage
             new("Out/s", "out", true),
             new("Retention", "retention", true),
             new("Cleanup", "cleanup"),
-            new("Health", "health")
-        );
+            new("Health", "health"),
+            .. labels,
+        ]);
         DateTimeOffset now = page.Cluster.Time.GetUtcNow();
         foreach (TopicMetadata topic in topics)
         {
             TopicPolicy policy = policies.GetValueOrDefault(topic.Name, TopicPolicy.Unknown);
-            table.Add(
+            Cell[] labelCells = hasOwners ? [Cell.Of(policy.Owner), Cell.Of(policy.Description) with { IsLong = true }] : [];
+            table.Add([
                 Cell.Topic(topic.Name),
                 Cell.Count(topic.Partitions.Count),
                 Cell.Count(topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count),
@@ -101,8 +124,9 @@ internal static class TopicsPage
                 Cell.Bytes((long?)page.Trends.BytesOut.Latest(topic.Name, now)),
                 policy.Retention,
                 policy.Cleanup,
-                new TopicHealth(policy.MinIsr ?? 1, page.SilentBrokers).CellOf(topic)
-            );
+                new TopicHealth(policy.MinIsr ?? 1, page.SilentBrokers).CellOf(topic),
+                .. labelCells,
+            ]);
         }
 
         return table;

@@ -72,7 +72,7 @@ public sealed class PartitionQueueTests
         ProducerBatch whole = Send(new ProducerIdentity(7, 0));
         ProducerBatch first = Half(0),
             second = Half(1);
-        queue.Replace(whole, new BatchParts(first, second));
+        queue.Replace(whole, [first, second]);
         Assert.True(queue.TryIdentify(new ProducerIdentity(7, 0)));
         queue.Take(Broker, Topic, idempotent: true);
         queue.Take(Broker, Topic, idempotent: true);

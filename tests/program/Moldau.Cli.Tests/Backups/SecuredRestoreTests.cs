@@ -182,6 +182,7 @@ public sealed class SecuredRestoreTests : IAsyncDisposable
         Directory.CreateDirectory(Store);
         string[] files = await ConfigureAsync(addresses, Store.Replace('\\', '/'));
         await Task.WhenAll(files.Select(file => StartAsync("--config", file)));
+        (await RunAsync(["topic", "create", "lines", .. AsAdmin])).Succeeded();
         (await RunAsync(["produce", "lines", .. AsAdmin])).Succeeded();
         long producedMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         using var store = new DirectoryObjectStore(Store, OfflineNode.Scheduler, "");

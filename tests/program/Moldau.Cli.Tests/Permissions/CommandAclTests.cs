@@ -33,7 +33,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
 
     // They show only what their user may see, and name what is left out.
     private static readonly string[] Showing =
-        "doctor export list describe members moves top show docs quorum logs producers features apis".Split(' ');
+        "doctor usage export list describe members moves top show docs quorum logs producers features apis".Split(' ');
 
     private static readonly Dictionary<string, (string Operation, string Resource)[]> Documented = ReadTable();
 

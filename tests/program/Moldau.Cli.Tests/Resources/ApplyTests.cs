@@ -37,9 +37,9 @@ public sealed class ApplyTests(MoldauCli cli)
         Assert.Empty(await ResourceSchema.ProblemsAsync(YamlFile.Parse(export)[0]));
         JsonNode schema = JsonNode.Parse(await first.ExportAsync("--json-schema"))!;
         await second.PlanAsync("registry: {compatibility: full}");
-        // A mirror needs a source, which MirrorCommandTests has, and a connector needs a worker.
+        // A mirror needs a source, which MirrorCommandTests has, and a connector needs a worker. TeamTests exports teams as policies.
         Assert.Equal(
-            KeysOf(schema["properties"]).Except(["connectors", "mirrors"]),
+            KeysOf(schema["properties"]).Except(["connectors", "mirrors", "policies", "teams"]),
             KeysOf(JsonNode.Parse(await second.ExportAsync("--json", "--pin")))
         );
 

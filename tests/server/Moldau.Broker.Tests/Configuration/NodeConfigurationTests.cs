@@ -363,8 +363,21 @@ public sealed class NodeConfigurationTests
     }
 
     [Theory]
+    [InlineData("create.topic.policy.class.name", "use a topic policy instead")]
+    [InlineData("alter.config.policy.class.name", "use a topic policy instead")]
+    [InlineData("principal.builder.class", "ssl.principal.mapping.rules")]
+    [InlineData("listener.name.plaintext.principal.builder.class", "ssl.principal.mapping.rules")]
+    [InlineData("client.quota.callback.class", "moldau quota set")]
+    [InlineData("ssl.engine.factory.class", "ssl.keystore.")]
+    public void A_class_that_would_guard_something_stops_the_start_unless_its_key_is_emptied(string key, string instead)
+    {
+        ConfigException refusal = Assert.Throws<ConfigException>(() => NodeConfiguration.Load(null, [new(key, "com.example.Guard")]));
+        Assert.Contains(instead, refusal.Message, StringComparison.Ordinal);
+        Assert.NotNull(NodeConfiguration.Load(null, [new(key, "")]).Options);
+    }
+
+    [Theory]
     [InlineData("num.io.threads=8", "num.io.threads is accepted and has no effect here")]
-    [InlineData("principal.builder.class=com.example.Names", "principal.builder.class is accepted and has no effect here")]
     [InlineData("super.users=User:admin", "super.users is accepted and has no effect here")]
     [InlineData(
         "listener.name.plaintext.num.network.threads=5",

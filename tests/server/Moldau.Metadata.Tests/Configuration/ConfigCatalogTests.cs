@@ -32,6 +32,8 @@ public sealed class ConfigCatalogTests
         differences.AddRange(
             catalog
                 .Keys.Where(key => !names.Contains(key.Name) && !key.Name.StartsWith(MoldauKeys.Prefix, StringComparison.Ordinal))
+                // Schema validation has the keys of Confluent Server.
+                .Where(key => !(scope == "topic" && key.Name.StartsWith("confluent.", StringComparison.Ordinal)))
                 .Select(key => $"{key.Name}: Kafka has no such key")
         );
         Assert.Empty(differences);

@@ -13,6 +13,9 @@ public sealed class SecuredRegistry : IAsyncLifetime
 
     public string Url { get; private set; } = "";
 
+    /// <summary>Gets the address of the listener without authentication.</summary>
+    public string Bootstrap => node!.Setup.Bootstrap;
+
     public async ValueTask InitializeAsync()
     {
         int console = FreePorts.NextPair();

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Confluent.Kafka;
 using Moldau.Processes;
 
 namespace Moldau.Compat.Registries;
@@ -15,6 +16,23 @@ public sealed class SerializerTests(SecuredRegistry registry) : IClassFixture<Se
         );
 
     [Fact]
+    public async Task Confluent_s_serializer_for_Node_js_writes_to_a_validated_topic()
+    {
+        string topic = NodeFixture.Name("orders");
+        string[] create = ["topic", "create", topic, "--config", "moldau.schema.validation=content", "--bootstrap", registry.Bootstrap];
+        (await ChildProcess.RunAsync(MoldauProgram.BuiltExecutable(), create, token: TestContext.Current.CancellationToken)).Succeeded();
+        string program = Client.Require(ForeignProgramFinder.SchemaSerializers);
+        Finished client = await RunAsync(program, ForeignProgramFinder.Script("registry.mjs"), ["confluent"], topic);
+        byte[] data = Json.LastLine(client).GetProperty("data").GetBytesFromBase64();
+
+        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = registry.Bootstrap }).Build();
+        Task SendAsync(byte[] value) => producer.ProduceAsync(topic, new() { Value = value }, TestContext.Current.CancellationToken);
+        await SendAsync(data);
+        var refusal = await Assert.ThrowsAsync<ProduceException<Null, byte[]>>(() => SendAsync(data[..^1]));
+        Assert.Equal(ErrorCode.InvalidRecord, refusal.Error.Code);
+    }
+
+    [Fact]
     public async Task Python_clients_write_and_read_with_a_schema() =>
         Check(await RunAsync(Client.Require(ForeignProgramFinder.ConfluentPython), ForeignProgramFinder.Script("registry_client.py"), []));
 
@@ -25,10 +43,10 @@ public sealed class SerializerTests(SecuredRegistry registry) : IClassFixture<Se
         Assert.Equal("42 Brno", $"{facts.GetProperty("read").GetProperty("number")} {facts.GetProperty("read").GetProperty("city")}");
     }
 
-    private Task<Finished> RunAsync(string program, string script, string[] arguments) =>
+    private Task<Finished> RunAsync(string program, string script, string[] arguments, string? topic = null) =>
         ChildProcess.RunAsync(
             program,
-            [script, .. arguments, registry.Url, SecuredRegistry.User, SecuredRegistry.Password, NodeFixture.Name("orders")],
+            [script, .. arguments, registry.Url, SecuredRegistry.User, SecuredRegistry.Password, topic ?? NodeFixture.Name("orders")],
             token: TestContext.Current.CancellationToken
         );
 }

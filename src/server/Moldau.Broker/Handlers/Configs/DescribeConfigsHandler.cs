@@ -33,6 +33,7 @@ internal sealed class DescribeConfigsHandler(
     protected internal override ValueTask HandleAsync(Context context)
     {
         MetadataImage image = metadata.Image;
+        var describer = new ConfigDescriber(config.LayersOf(image.Configs));
         bool withLastChange = context.Request.IncludeLastChange;
         foreach (DescribeConfigsRequest.DescribeConfigsResource asked in context.Request.Resources)
         {
@@ -43,7 +44,9 @@ internal sealed class DescribeConfigsHandler(
             IEnumerable<DescribedConfig> found = [];
             ApiError error = ConfigAccess.Check(context.Access, ApiKey.DescribeConfigs, resource);
             if (!error.IsFailure)
-                error = Find(resource, image, out found);
+                error = Find(resource, image, describer, out found);
+            if (!error.IsFailure && AsksForPolicy(asked) && describer.PolicyOf(resource.Name) is { } policy)
+                found = found.Append(policy);
             result.ErrorCode = (short)error.Code;
             // An empty string, never null, as in Kafka.
             result.ErrorMessage = error.Message ?? "";
@@ -59,10 +62,12 @@ internal sealed class DescribeConfigsHandler(
         return ValueTask.CompletedTask;
     }
 
-    private ApiError Find(ConfigResource resource, MetadataImage image, out IEnumerable<DescribedConfig> found)
+    private static bool AsksForPolicy(DescribeConfigsRequest.DescribeConfigsResource asked) =>
+        (ConfigResourceType)asked.ResourceType == ConfigResourceType.Topic && asked.ConfigurationKeys?.Contains(PolicyKeys.Stem) == true;
+
+    private ApiError Find(ConfigResource resource, MetadataImage image, ConfigDescriber describer, out IEnumerable<DescribedConfig> found)
     {
         found = [];
-        var describer = new ConfigDescriber(config.LayersOf(image.Configs));
         switch (resource.Type)
         {
             case ConfigResourceType.Topic:

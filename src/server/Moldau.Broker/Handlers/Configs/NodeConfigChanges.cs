@@ -93,6 +93,7 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
         {
             ConfigResourceType.Broker when ServiceSettings.Objection(config.AtStart, key => TurnsOn(asked, key)) is { } objection =>
                 Invalid(objection.Message),
+            ConfigResourceType.Broker when CheckEnforced(asked, origin) is { } unenforced => unenforced,
             ConfigResourceType.Broker when RemovesThrottle(asked) => null,
             ConfigResourceType.Broker when resource.Name.Length > 0 && ServesBroker(origin) => CheckNode(resource.Name, "broker"),
             ConfigResourceType.Broker when resource.Name.Length > 0 && !origin.IsForwarded => CheckCordoned(asked),
@@ -102,6 +103,21 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
             ConfigResourceType.Broker or ConfigResourceType.Topic or ConfigResourceType.ClientMetrics or ConfigResourceType.Group => null,
             _ => Invalid($"Unknown resource type {(sbyte)resource.Type}"),
         };
+    }
+
+    // A controller of Apache Kafka or of an earlier release would store a policy as the key of a plug-in.
+    private ApiError? CheckEnforced(ResourceChanges asked, RequestContext origin)
+    {
+        IEnumerable<KeyValuePair<string, string>> set =
+            from change in asked.Changes
+            where change.Operation != ConfigOperation.Delete
+            select KeyValuePair.Create(change.Name, change.Value ?? "");
+        return
+            ProtectionRules.FindKey(asked.Resource.Type, set) is { } key
+            && origin.Access.AllowsOnCluster(AclOperation.AlterConfigs)
+            && ProtectionRules.FindLaxController(metadata.Image.Cluster, voters: []) is { } controller
+            ? ProtectionRules.Refusal(key, controller)
+            : null;
     }
 
     // The broker itself has nothing to check in this, and may be down when its reassignments are cancelled.

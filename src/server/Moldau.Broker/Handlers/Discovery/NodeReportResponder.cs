@@ -36,6 +36,9 @@ internal sealed class NodeReportResponder(
     /// <summary>Gets what finds the critical problems. It waits for the coordinators.</summary>
     public required Func<Task<IReadOnlyList<KnownProblem>>> FindProblems { get; init; }
 
+    /// <summary>Gets what creates the report of usage for a reader; null on a node that is no broker.</summary>
+    public Func<Access, NodeReport>? SurveyUsage { get; init; }
+
     /// <summary>Carries out the <see cref="IntegrityOrder"/> in a request, and then reports.</summary>
     /// <remarks>Errors: INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.</remarks>
     public async Task ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
@@ -63,6 +66,15 @@ internal sealed class NodeReportResponder(
             whole.Outlook?.Strays = strays;
             InsightTag.Answer(response, new ReportAccess(reader).Filter(whole));
         });
+    }
+
+    /// <summary>Answers with the usage of the topics that the caller may describe.</summary>
+    public Task ReportUsageAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    {
+        DescribeClusterResponse response = context.Response;
+        response.ClusterId = clusterId;
+        Access reader = context.Access;
+        return scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, SurveyUsage!(reader)));
     }
 
     private async Task<(ErrorCode, string?)> CarryOutAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)

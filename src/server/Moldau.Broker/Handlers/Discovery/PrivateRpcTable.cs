@@ -25,6 +25,8 @@ internal sealed class PrivateRpcTable
     public PrivateRpcTable(NodeReportResponder reports, BackupResponder? backup, ServiceDesk services)
     {
         Add("Starting a scrub and accepting a gap", [Describe, Alter], QuestionBesideOrder, reports.ObeyAsync);
+        if (reports.SurveyUsage is not null)
+            rows.Add(new Rpc("The usage of topics", [], request => InsightTag.AsksForUsage(request) ? reports.ReportUsageAsync : null));
         Add("Events, clients and traffic", [Describe], InsightTag.QuestionOf, reports.ReportAsync);
         if (backup is not null)
         {

@@ -98,6 +98,7 @@ internal sealed class FetchHandler(
             }
 
             string listener = context.Connection.Listener.Name;
+            context.Connection.Usage?.Account.FetchesIn(context.Request.RackId);
             context.ResponseBytesHint = writer.Fill(context.Response, context.Version, plan, origin, listener, context.Connection.Usage);
         }
         catch

@@ -24,7 +24,7 @@ namespace Moldau.Broker.Handlers;
 /// (docs/design/replication.md#commits). v0 is advertised although v0-2 are not supported, because librdkafka 2.0 would stop compressing.
 /// v8 has record errors (KIP-467), v10 the current leader (KIP-951), v13 topic ids (KIP-516).
 /// Errors: those of an append to an <see cref="IPartition"/>, INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
-/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD, POLICY_VIOLATION (a mirror topic), NOT_LEADER_OR_FOLLOWER,
+/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD (also by <see cref="ProduceSchemas"/>), POLICY_VIOLATION (a mirror topic), NOT_LEADER_OR_FOLLOWER,
 /// NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, and for transactions those of
 /// <see cref="ProduceVerification"/>.
 /// </remarks>
@@ -34,13 +34,15 @@ namespace Moldau.Broker.Handlers;
 /// <param name="scheduler">Runs appends that may block.</param>
 /// <param name="verification">Verifies transactions; null if the node has no coordinators, and refuses transactions.</param>
 /// <param name="outcomes">Records refused batches; null: nothing does.</param>
+/// <param name="schemaSource">Returns the schemas for topics with validation; null, or a result of null: their records are refused.</param>
 internal sealed class ProduceHandler(
     PartitionFinder partitions,
     MetadataCache metadata,
     Purgatory purgatory,
     IScheduler scheduler,
     ProduceVerification? verification = null,
-    RequestOutcomes? outcomes = null
+    RequestOutcomes? outcomes = null,
+    Func<ISchemaSource?>? schemaSource = null
 ) : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce, 3, 13)
 {
     private const string AdminClientId = "__admin_client";
@@ -51,6 +53,7 @@ internal sealed class ProduceHandler(
     private const int PooledElements = 8192;
 
     private readonly AppendThreads threads = new(partitions, scheduler);
+    private readonly ProduceSchemas schemas = new(schemaSource ?? (static () => null));
 
     public override short AdvertisedMinVersion => 0;
 
@@ -120,12 +123,22 @@ internal sealed class ProduceHandler(
     }
 
     // Separate method, so that the inline path allocates no closure.
-    private Task AppendDelayedAsync(Context context, PendingAppends pending, List<PostponedAppend> appends) =>
-        threads.RunDelayedAsync(
-            appends,
-            append => Append(context, append.Batch, pending, mayBlock: true),
-            append => RefuseForMemory(context, append, pending)
-        );
+    private async Task AppendDelayedAsync(Context context, PendingAppends pending, List<PostponedAppend> appends)
+    {
+        // There is a second round only for batches that have been undecided in the first.
+        for (List<PostponedAppend>? left = appends; left is not null; left = pending.Postponed)
+        {
+            if (pending.AwaitsSchemas)
+                pending.Schemas = await schemas.ReadAsync();
+            pending.AwaitsSchemas = false;
+            pending.Postponed = null;
+            await threads.RunDelayedAsync(
+                left,
+                append => Append(context, append.Batch, pending, mayBlock: true),
+                append => RefuseForMemory(context, append, pending)
+            );
+        }
+    }
 
     private void RefuseForMemory(Context context, PostponedAppend append, PendingAppends pending)
     {
@@ -188,10 +201,10 @@ internal sealed class ProduceHandler(
         pending.HasFailure |= batch.Answer.ErrorCode != (short)ErrorCode.None;
     }
 
-    // Returns false if the append has to wait for the disk and may not.
+    // Returns false if the append has to wait for the disk and may not, or for the latest schemas.
     private bool TryAppendRecords(Context context, in Batch batch, PendingAppends pending, bool mayBlock)
     {
-        (_, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer) = batch;
+        ProduceRequest.PartitionProduceData data = batch.Data;
         ErrorCode error = Check(context, batch, pending.Verified, out IPartition? hosted);
         if (error != ErrorCode.None)
         {
@@ -199,16 +212,40 @@ internal sealed class ProduceHandler(
             return true;
         }
 
-        if (!mayBlock && hosted!.Writer.IsAppendSlow(data.Records.Memory.Span))
+        SchemaValidation? validation = hosted!.Config.Schemas;
+        if (!mayBlock && (validation is { IsSlow: true } || hosted.Writer.IsAppendSlow(data.Records.Memory.Span)))
+            return false;
+        if (validation is not null && pending.AwaitsSchemas)
             return false;
         // Before the append, which may compress the batch with the codec of the topic.
         CompressionType codec = UnvalidatedBatch.CodecOf(data.Records.Memory.Span);
-        AppendResult result = hosted!.Writer.Append(
+        AppendResult result = hosted.Writer.Append(
             MemoryMarshal.AsMemory(data.Records.Memory),
             AppendOrigin.Client,
             context.Version,
-            pending.Verified?.GuardOf(hosted.Name)
+            pending.Verified?.GuardOf(hosted.Name),
+            check: validation is null ? null : schemas.CheckOf(hosted.Name.Topic, validation, pending.Schemas)
         );
+        if (result.IsUndecided && pending.Schemas is null)
+        {
+            pending.AwaitsSchemas = true;
+            return false;
+        }
+
+        Answer(context, batch, pending, hosted, result, codec);
+        return true;
+    }
+
+    private void Answer(
+        Context context,
+        in Batch batch,
+        PendingAppends pending,
+        IPartition hosted,
+        in AppendResult result,
+        CompressionType codec
+    )
+    {
+        (_, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer) = batch;
         answer.ErrorCode = (short)result.Error;
         answer.BaseOffset = result.BaseOffset;
         answer.LogAppendTimeMs = result.LogAppendTimeMs;
@@ -218,14 +255,15 @@ internal sealed class ProduceHandler(
             pending.Add(new Appended(hosted, answer, result.LastOffset + 1, result.LeaderEpoch));
             if (!result.IsDuplicate && context.Connection.Usage is { } usage)
                 StoredBatch.Count(usage, hosted, result, data.Records.Length, codec, context.Request.Acks);
-            return true;
+            return;
         }
 
         AddErrorDetails(answer, result);
         if (result.Error == ErrorCode.NotLeaderOrFollower)
             AddLeader(context, batch);
-        Report(context, batch, result.Reason);
-        return true;
+        if (result.IsUndecided)
+            answer.ErrorMessage = $"the records cannot be checked against their schemas: {pending.Schemas!.Failure}";
+        Report(context, batch, result.IsUndecided ? answer.ErrorMessage : result.Reason);
     }
 
     private void Refuse(Context context, in Batch batch, ErrorCode error, IPartition? hosted, VerifiedPartitions? verified)
@@ -457,6 +495,12 @@ internal sealed class ProduceHandler(
         /// <summary>Gets or sets the appends that wait for the disk, as the first ones of logs do, or for memory; null if none do.</summary>
         public List<PostponedAppend>? Postponed { get; set; }
 
+        /// <summary>Gets or sets whether a postponed append needs the latest schemas.</summary>
+        public bool AwaitsSchemas { get; set; }
+
+        /// <summary>Gets or sets the schemas that were read for this request; null if it has not needed the latest ones.</summary>
+        public SchemaReading? Schemas { get; set; }
+
         /// <summary>
         /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="PartitionReplicas.HasKafkaReplica"/>).
         /// </summary>
@@ -481,6 +525,8 @@ internal sealed class ProduceHandler(
             HasFailure = HasKafkaReplica = false;
             Postponed = null;
             Verified = null;
+            AwaitsSchemas = false;
+            Schemas = null;
         }
     }
 }

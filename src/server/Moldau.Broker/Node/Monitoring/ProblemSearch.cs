@@ -6,6 +6,7 @@ using Moldau.Broker.Node.Monitoring.Lag;
 using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.Runtime;
 using Moldau.Storage;
@@ -80,6 +81,8 @@ internal sealed class ProblemSearch(NodeContext node, Func<GroupLagCalculator?> 
             .. OfAddresses(image, self),
             .. OfTimestamps(ConfigOf),
             .. OfGroups(ConfigOf),
+            .. OfStoredClasses(image),
+            .. OfControllers(image),
         ];
     }
 
@@ -123,6 +126,31 @@ internal sealed class ProblemSearch(NodeContext node, Func<GroupLagCalculator?> 
                 KnownProblem.StoreMissing,
                 $"{nodeId}",
                 $"Broker {nodeId} has no object store, and does not serve the partitions of tiered topics that it leads, such as {unserved.Name}."
+            );
+    }
+
+    private IEnumerable<KnownProblem> OfStoredClasses(MetadataImage image) =>
+        from resource in (ConfigResource[])[ConfigResource.ClusterDefault, ConfigResource.Broker(nodeId)]
+        from each in image.Configs.Of(resource)
+        let reason = GuardClasses.Objection(each.Key, each.Value)
+        where reason is not null
+        select new KnownProblem(
+            KnownProblem.ProtectionIgnored,
+            resource.Name,
+            $"{each.Key} is stored for {(resource.Name.Length == 0 ? "all brokers" : $"broker {nodeId}")}: {reason}."
+        );
+
+    private static IEnumerable<KnownProblem> OfControllers(MetadataImage image)
+    {
+        if (
+            ProtectionRules.FindLaxController(image.Cluster, voters: []) is { } controller
+            && image.Configs.Resources.Any(static each => ProtectionRules.FindKey(each.Key.Type, each.Value) is not null)
+        )
+            yield return new KnownProblem(
+                KnownProblem.ProtectionIgnored,
+                $"{controller}",
+                $"Controller {controller} runs Apache Kafka or an earlier release of Moldau. While it is the active one, nothing enforces the "
+                    + "topic policies, or keeps topics with schema validation on brokers that check records."
             );
     }
 

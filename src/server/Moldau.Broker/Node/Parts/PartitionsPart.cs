@@ -58,7 +58,8 @@ internal sealed class PartitionsPart(
                     node.Purgatory,
                     node.Scheduler,
                     new ProduceVerification(finder, coordinators().Coordinators.Verifier, coordinators().AreVerified),
-                    node.Outcomes
+                    node.Outcomes,
+                    () => node.Services.Schemas
                 ),
                 new FetchHandler(
                     sessions,

@@ -14,6 +14,7 @@ internal sealed class TopicsPart(
     QuorumPart quorum,
     NodeReporter reporter,
     ProblemSearch problems,
+    UsageSurvey? usage,
     IntegrityPart integrity,
     BackupPart? backup
 ) : NodePart
@@ -90,6 +91,7 @@ internal sealed class TopicsPart(
                     Peers = node.Peers,
                     FindStrays = new StraySearch(storage.Store, node.Scheduler).RunAsync,
                     FindProblems = problems.ReportAsync,
+                    SurveyUsage = usage is null ? null : usage.Report,
                 },
                 backup is null
                     ? null

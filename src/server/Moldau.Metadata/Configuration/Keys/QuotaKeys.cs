@@ -68,7 +68,7 @@ public static class QuotaKeys
     public static readonly ConfigKey<string?> ClientQuotaCallbackClass = Section.Class(
         "client.quota.callback.class",
         null,
-        Low(ReadOnly, "Java class that decides quotas.").NoEffect()
+        Low(ReadOnly, "Java class that decides quotas. Moldau does not start with one.")
     );
 
     public static readonly ConfigKey<IReadOnlyList<string>?> MetricReporters = Section.List(

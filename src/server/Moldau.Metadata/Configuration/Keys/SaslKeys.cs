@@ -21,7 +21,7 @@ public static class SaslKeys
     public static readonly ConfigKey<string?> PrincipalBuilderClass = Section.Class(
         "principal.builder.class",
         "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
-        Medium(PerBroker, "Java class that creates principals.").NoEffect()
+        Medium(PerBroker, "Java class that creates principals. Moldau does what Kafka's default does, and does not start with any other.")
     );
 
     public static readonly ConfigKey<long> DelegationTokenExpiryCheckIntervalMs = Section.Long(

@@ -58,7 +58,7 @@ public static class SslKeys
     public static readonly ConfigKey<string?> SslEngineFactoryClass = Section.Class(
         "ssl.engine.factory.class",
         null,
-        Low(PerBroker, "Java class that creates TLS engines.").NoEffect()
+        Low(PerBroker, "Java class that creates TLS engines. Moldau does what Kafka's default does, and does not start with any other.")
     );
 
     public static readonly ConfigKey<string?> SslKeyPassword = Section.Password(

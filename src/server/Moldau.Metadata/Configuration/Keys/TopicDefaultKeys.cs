@@ -37,13 +37,19 @@ public static class TopicDefaultKeys
     public static readonly ConfigKey<string?> CreateTopicPolicyClassName = Section.Class(
         "create.topic.policy.class.name",
         null,
-        Low(ReadOnly, "Java class that approves the creation of topics.").NoEffect()
+        Low(
+            ReadOnly,
+            "Java class that approves the creation of topics. Moldau does not start with one: use [topic policies](topic-policies.md)."
+        )
     );
 
     public static readonly ConfigKey<string?> AlterConfigPolicyClassName = Section.Class(
         "alter.config.policy.class.name",
         null,
-        Low(ReadOnly, "Java class that approves changes of configurations.").NoEffect()
+        Low(
+            ReadOnly,
+            "Java class that approves changes of configurations. Moldau does not start with one: use [topic policies](topic-policies.md)."
+        )
     );
 
     public static readonly ConfigKey<int> MaxRequestPartitionSizeLimit = Section.Int(

@@ -49,6 +49,62 @@ public static class TopicKeys
         Topic("Level at which the broker compresses with zstd: -131072 (fast) to 22 (small).", "compression.zstd.level")
     );
 
+    public static readonly ConfigKey<bool> KeySchemaValidation = Section.Bool(
+        "confluent.key.schema.validation",
+        false,
+        Topic(
+                "Whether brokers refuse a key whose schema id is not registered under its subject: see [schema validation](schema-validation.md)."
+            )
+            .Extension()
+    );
+
+    public static readonly ConfigKey<string?> KeySubjectStrategy = Section.String(
+        "confluent.key.subject.name.strategy",
+        SchemaKeys.TopicStrategy,
+        ConfigRule.OneOf(SchemaKeys.TopicStrategy, SchemaKeys.RecordStrategy, SchemaKeys.TopicRecordStrategy),
+        Topic("How schema validation names the subject of a key.").Extension()
+    );
+
+    public static readonly ConfigKey<bool> ValueSchemaValidation = Section.Bool(
+        "confluent.value.schema.validation",
+        false,
+        Topic(
+                "Whether brokers refuse a value whose schema id is not registered under its subject: see [schema validation](schema-validation.md)."
+            )
+            .Extension()
+    );
+
+    public static readonly ConfigKey<string?> ValueSubjectStrategy = Section.String(
+        "confluent.value.subject.name.strategy",
+        SchemaKeys.TopicStrategy,
+        ConfigRule.OneOf(SchemaKeys.TopicStrategy, SchemaKeys.RecordStrategy, SchemaKeys.TopicRecordStrategy),
+        Topic("How schema validation names the subject of a value.").Extension()
+    );
+
+    public static readonly ConfigKey<string?> SchemaDepth = Section.String(
+        "moldau.schema.validation",
+        SchemaKeys.Id,
+        ConfigRule.OneOf(SchemaKeys.Id, SchemaKeys.Content, SchemaKeys.Json),
+        Topic(
+                "What schema validation checks: the schema `id`; also the `content`; or with `json` also values without an id, against the latest JSON schema of their subject. `content` and `json` turn it on for values."
+            )
+            .Extension()
+    );
+
+    public static readonly ConfigKey<string?> Owner = Section.String(
+        "moldau.owner",
+        null,
+        null,
+        Topic("Who is responsible for the topic, as text. It grants nothing.").Extension()
+    );
+
+    public static readonly ConfigKey<string?> Description = Section.String(
+        "moldau.description",
+        null,
+        null,
+        Topic("What the topic contains, as text.").Extension()
+    );
+
     public static readonly ConfigKey<long> DeleteRetentionMs = Section.Long(
         "delete.retention.ms",
         86400000,

@@ -1,4 +1,5 @@
 using Moldau.Configuration;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 
 namespace Moldau.Metadata.Configuration.Rules;
@@ -29,7 +30,9 @@ internal static class BrokerRules
             if (current.TryGetValue(name, out string? before) && before == value)
                 continue;
             string? reason = DynamicKeys.Objection(name, value, isPerBroker, atStart.Catalog)
-                ?? ListenerObjection(name, value, atStart.File);
+                ?? ListenerObjection(name, value, atStart.File)
+                ?? ClassObjection(name, value)
+                ?? PolicyObjection(name, value, isPerBroker, proposed);
             if (reason is not null)
                 return Invalid(reason);
         }
@@ -46,6 +49,22 @@ internal static class BrokerRules
         // Kafka checks the copy lags of a change, but not those of the file.
         ConfigException? lag = TierRules.LagObjection(atStart) is null ? TierRules.LagObjection(layers) : null;
         return (CrossChecks.Objection(layers) ?? lag) is { } reason ? Invalid(reason.Message) : ApiError.None;
+    }
+
+    private static string? ClassObjection(string name, string value) =>
+        GuardClasses.Objection(name, value) is { } reason ? new ConfigException(name, value, reason).Message : null;
+
+    private static string? PolicyObjection(string name, string value, bool isPerBroker, IReadOnlyDictionary<string, string> proposed)
+    {
+        if (!PolicyKeys.IsKey(name))
+            return null;
+        if (isPerBroker)
+            return $"{name} cannot be set for one broker: a topic policy is a config of the whole cluster";
+        if (PolicyKeys.PolicyIn(name) is not { } prefix)
+            return $"{name} names no prefix: write {PolicyKeys.KeyOf("PREFIX")}, or {PolicyKeys.KeyOf(PolicyKeys.AllTopics)} for all topics";
+        TopicPolicy policy = TopicPolicies.Read(prefix, value);
+        string? reason = policy.Unreadable ?? (policy.Team is null ? null : TopicPolicies.Of(proposed).OverlapOf(policy));
+        return reason is null ? null : $"Invalid topic policy {name}: {reason}";
     }
 
     private static string? ListenerObjection(string name, string value, IReadOnlyDictionary<string, string> file)

@@ -73,7 +73,7 @@ public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file,
         return
         [
             .. ConfigCatalog
-                .Topic.Keys.Where(key => !key.IsInternal || topic.ContainsKey(key.Name))
+                .Topic.Keys.Where(key => !key.IsListedOnlyIfSet || topic.ContainsKey(key.Name))
                 .Select(key => Effective(key, topic, layers)),
         ];
     }

@@ -13,7 +13,9 @@ internal static class TopicRules
         if (TopicNames.Reject(topic) is { } reason)
             return new ApiError(ErrorCode.InvalidTopicException, reason);
         ApiError error = CatalogRules.Check(ConfigCatalog.Topic, proposed);
-        return error.IsFailure ? error : CheckTogether(layers.Topic(proposed));
+        if (error.IsFailure)
+            return error;
+        return SchemaKeys.Objection(topic, proposed) is { } objection ? Invalid(objection) : CheckTogether(layers.Topic(proposed));
     }
 
     /// <summary>

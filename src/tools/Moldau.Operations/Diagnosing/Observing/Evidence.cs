@@ -7,6 +7,7 @@ using Moldau.Operations.Clusters;
 using Moldau.Operations.Connectors;
 using Moldau.Operations.Health;
 using Moldau.Operations.Insight;
+using Moldau.Operations.Usage;
 using Moldau.Protocol;
 using Moldau.Registry;
 
@@ -80,6 +81,9 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
 
     /// <summary>Gets the versions of schemas that have the id of another one.</summary>
     public IReadOnlyList<IdConflict> SchemaConflicts { get; init; } = [];
+
+    /// <summary>Gets the sizes of the topics, and how they compare with their policies.</summary>
+    public ClusterUsage Usage { get; init; } = ClusterUsage.Unknown;
 
     /// <summary>Gets the delegation tokens that the user may see, without their secrets.</summary>
     public IReadOnlyList<DelegationToken> Tokens { get; init; } = [];

@@ -6,6 +6,7 @@ using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Insight;
+using Moldau.Operations.Usage;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing.Observing;
@@ -45,11 +46,17 @@ internal static class Examination
         {
             Tokens = await TokensAsync(probe, evidence.BrokerConfigs),
             Mirrors = await WatchedMirrors.FindAsync(probe, evidence),
+            Usage = await ClusterUsage.ReadAsync(probe.Cluster, probe.Status.View.Topics, probe.Cluster.Timeout, probe.Reached),
         };
+        // What a policy gives to all its topics, nobody has chosen for one of them.
+        ILookup<string?, string> governed = evidence
+            .Usage.Policies.SelectMany(static each => each.Keys.Select(key => (each.Name, key)))
+            .ToLookup(static each => (string?)each.Name, static each => each.key);
+        chosen.ExceptWith(evidence.Usage.Topics.SelectMany(topic => governed[topic.Policy].Select(key => (topic.Name, key))));
         long askedMs = probe.NowMs;
         return evidence with
         {
-            Insight = await InsightAsync(probe, OfNodes | InsightParts.Clients),
+            Insight = await InsightAsync(probe, OfNodes | InsightParts.Clients | InsightParts.Problems),
             InsightMs = probe.NowMs - askedMs,
             NowMs = probe.NowMs,
         };

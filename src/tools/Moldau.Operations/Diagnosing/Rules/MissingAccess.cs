@@ -10,6 +10,11 @@ internal sealed record MissingAccess(string Text, IReadOnlyList<Remedy> Remedies
 {
     private const int RemediesMax = 3;
 
+    private static readonly Remedy InsteadOfDescribe = new(
+        "Let the client do without that request, unless the user operates the cluster: that permission shows the users, ACLs and clients "
+            + "of all teams. 'moldau apply' and 'moldau usage' do not need it for a team's own topics."
+    );
+
     /// <summary>Returns what the authorizer has lately refused a user at an address, on resources of the type that an error names.</summary>
     public static MissingAccess Of(Evidence evidence, string? user, string? address, string? error)
     {
@@ -41,10 +46,12 @@ internal sealed record MissingAccess(string Text, IReadOnlyList<Remedy> Remedies
             [
                 // Clients choose the names, and a star in a command would grant all that begin so.
                 .. from each in refused.Where(static each => !each.Resource.EndsWith('*')).Take(RemediesMax)
-                select new Remedy(
-                    $"If the user shall have {each.Operation} on {each.Resource}, allow it.",
-                    ShellCommand.Of("acl add", user!, each.Operation, each.Resource)
-                ),
+                select each is ("describe", "cluster")
+                    ? InsteadOfDescribe
+                    : new Remedy(
+                        $"If the user shall have {each.Operation} on {each.Resource}, allow it.",
+                        ShellCommand.Of("acl add", user!, each.Operation, each.Resource)
+                    ),
             ]
         );
     }

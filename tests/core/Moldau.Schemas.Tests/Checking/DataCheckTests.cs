@@ -1,0 +1,70 @@
+using System.Text;
+using Moldau.Schemas.Checking;
+
+namespace Moldau.Schemas.Tests.Checking;
+
+public sealed class DataCheckTests
+{
+    private const string Order = """
+        {"type":"record","name":"Order","fields":[{"name":"paid","type":"boolean"},
+         {"name":"address","type":["null",{"type":"record","name":"Address","fields":[{"name":"city","type":"string"}]}]}]}
+        """;
+
+    private const string Nested = """{"type":"record","name":"N","fields":[{"name":"next","type":"N"}]}""";
+
+    [Theory]
+    [InlineData(Order, "01020241", null)]
+    [InlineData(Order, "0200", "paid at byte 1: a boolean is neither 0 nor 1")]
+    [InlineData(Order, "0104", "address at byte 2: the union has no such branch")]
+    [InlineData(Order, "01020441", "address.city at byte 3: the value ends too early")]
+    [InlineData(Order, "010202FF", "address.city at byte 4: a string is not UTF-8")]
+    [InlineData(Order, "010000", "byte 2: more bytes follow the value")]
+    [InlineData("\"int\"", "8080808020", "more than 32 bits")]
+    [InlineData("""{"type":"array","items":"int"}""", "01020200", null)]
+    [InlineData("""{"type":"array","items":"int"}""", "01040200", "the size that it states")]
+    [InlineData("""{"type":"array","items":"null"}""", "FEFFFFFFFFFFFFFF7F00", "steps")]
+    [InlineData(Nested, "", "nested more than")]
+    public void Avro_is_checked(string schema, string hex, string? reason) =>
+        Check(SchemaType.Avro, schema, Convert.FromHexString(hex), reason);
+
+    [Theory]
+    [InlineData("proto3", "string a = 1;", "0A0141", null)]
+    [InlineData("proto3", "string a = 1;", "1001", null)]
+    [InlineData("proto3", "string a = 1;", "0A01FF", "the string M.a is not UTF-8")]
+    [InlineData("proto2", "optional string a = 1;", "0A01FF", null)]
+    [InlineData("proto2", "required int32 a = 1;", "1001", "the required field M.a is missing")]
+    [InlineData("proto3", "repeated fixed32 a = 1;", "0A03010203", "only 3 are left")]
+    [InlineData("proto3", "M a = 1;", "0A020A05", "expected 5 bytes")]
+    [InlineData("proto3", "map<string, M> a = 1;", "0A030A01FF", "is not UTF-8")]
+    public void Protobuf_is_checked(string syntax, string field, string hex, string? reason) =>
+        Check(SchemaType.Protobuf, $"syntax = \"{syntax}\"; message M {{ {field} }}", Convert.FromHexString(hex), reason);
+
+    [Theory]
+    [InlineData("""{"a":1,"b":2} """, null)]
+    [InlineData("oops, not JSON", "it is not JSON")]
+    [InlineData("", "it is not JSON")]
+    [InlineData("""{"a":1,"b":2}{}""", "it is not JSON")]
+    [InlineData("""{"a":1,"a":2}""", "$ lacks the required property b")]
+    [InlineData("""{"a":"x","b":2}""", "$.a does not have the type integer")]
+    [InlineData("""{"a":1,"b":2,"\ud800":3}""", "surrogate")]
+    public void JSON_is_checked(string json, string? reason) =>
+        Check(SchemaType.Json, """{"properties":{"a":{"type":"integer"}},"required":["a","b"]}""", Encoding.UTF8.GetBytes(json), reason);
+
+    [Fact]
+    public void A_JSON_schema_with_exponential_work_ends_at_the_budget() =>
+        Check(
+            SchemaType.Json,
+            """{"anyOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]}""",
+            Encoding.UTF8.GetBytes(new string('[', 60) + new string(']', 60)),
+            "the check of the batch takes more than"
+        );
+
+    private static void Check(SchemaType type, string schema, byte[] data, string? reason)
+    {
+        string? found = DataCheck.Of(ParsedSchema.Parse(type, schema), [0]).Objection(data, DataCheck.NewBudget());
+        if (reason is null)
+            Assert.Null(found);
+        else
+            Assert.Contains(reason, found, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,33 @@
+namespace Moldau.Web.Tests;
+
+/// <summary>Tests the page of usage, and the owners and descriptions of topics.</summary>
+public sealed class UsagePageTests
+{
+    [Fact]
+    public async Task Usage_is_shown_by_prefix_and_by_topic()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await cluster.Kafka.CreateTopicAsync("billing.a", partitions: 2);
+        await cluster.Kafka.CreateTopicAsync("billing.b");
+        await cluster.Kafka.CreateTopicAsync("fraud.a");
+
+        string text = PageText.Of(await cluster.Browser.PageAsync("usage?team=billing"));
+
+        Assert.Matches(@"billing\. – 2 0 3 0 bytes", text);
+        Assert.Matches(@"billing\.a – 2 .* not since \d{4}-", text);
+        Assert.DoesNotContain("fraud", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Owner_and_description_are_shown_as_text_and_searched()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        Dictionary<string, string> labels = new() { ["moldau.owner"] = "<b>Billing</b>", ["moldau.description"] = "Sent invoices" };
+        await cluster.Kafka.CreateTopicAsync("a", configuration: labels);
+        await cluster.Kafka.CreateTopicAsync("b");
+
+        foreach (string wanted in (string[])["billing", "INVOICE"])
+            Assert.Equal("a", Assert.Single(PageText.Rows(await cluster.Browser.PageAsync($"topics?q={wanted}")))[0]);
+        Assert.Contains("Owner: <b>Billing</b>", PageText.Of(await cluster.Browser.PageAsync("topic?name=a")), StringComparison.Ordinal);
+    }
+}
