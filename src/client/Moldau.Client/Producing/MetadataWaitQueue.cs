@@ -10,8 +10,9 @@ namespace Moldau.Client.Producing;
 /// their order. One look-up serves all calls for a topic or partition. Thread-safe.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
+/// <param name="mayCreate">Whether the broker may create a topic that is missing.</param>
 /// <param name="closing">Ends the look-ups.</param>
-internal sealed class MetadataWaitQueue(Cluster cluster, CancellationToken closing)
+internal sealed class MetadataWaitQueue(Cluster cluster, bool mayCreate, CancellationToken closing)
 {
     private readonly Lock gate = new();
     private volatile ImmutableDictionary<NeededMetadata, LinkedList<WaitingCall>> waiting = ImmutableDictionary<
@@ -84,7 +85,7 @@ internal sealed class MetadataWaitQueue(Cluster cluster, CancellationToken closi
             {
                 TopicMetadata found = needed.Partition is { } partition
                     ? await cluster.PartitionAsync(needed.Topic, partition, oldest.Deadline.AtMost(Limits.MissingPartitionTime), closing)
-                    : await cluster.TopicAsync(needed.Topic, mayCreate: true, oldest.Deadline.Remaining, closing);
+                    : await cluster.TopicAsync(needed.Topic, mayCreate, oldest.Deadline.Remaining, closing);
                 Continue(needed, found);
             }
             catch (KafkaException e) when (needed.Partition is not null && IsOutage(e) && HasTime(oldest))

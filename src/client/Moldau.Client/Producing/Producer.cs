@@ -55,7 +55,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
         sender = new Sender(cluster, accumulator, this.options, requests);
         if (requests is not null)
             transactions = new TransactionalProducer(cluster, this.options, accumulator, sender.Transaction!, requests);
-        waiting = new MetadataWaitQueue(cluster, closing.Token);
+        waiting = new MetadataWaitQueue(cluster, this.options.AllowTopicCreation, closing.Token);
         // The commit of a transaction reports its failures.
         admissions = new Admissions(
             cluster.Tags,

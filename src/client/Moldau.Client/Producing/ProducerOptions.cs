@@ -153,6 +153,9 @@ public sealed record ProducerOptions
     /// <summary>Gets whether a failed batch makes all later ones of its partition fail, so that the log has no hole.</summary>
     internal bool StopsAtFailure { get; init; }
 
+    /// <summary>Gets whether a broker with <c>auto.create.topics.enable</c> may create the topic of a record.</summary>
+    internal bool AllowTopicCreation { get; init; } = true;
+
     /// <summary>Gets the properties that <see cref="KafkaProperties"/> has not applied, for a warning; null if there are none.</summary>
     internal string? IgnoredProperties { get; init; }
 
