@@ -11,7 +11,7 @@ internal static class ConfigSetCommand
 {
     private static readonly Argument<string[]> Values = new("KEY=VALUE")
     {
-        Description = "The keys and their new values. Sizes may have a unit, as 20M.",
+        Description = "The keys and their new values. Sizes and durations may have a unit, as 20M and 3d.",
         Arity = ArgumentArity.OneOrMore,
     };
     private static readonly Option<bool> DryRun = new("--dry-run")

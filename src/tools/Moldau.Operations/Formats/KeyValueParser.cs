@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Moldau.Operations.Formats;
 
 /// <summary>Parses <c>KEY=VALUE</c> arguments.</summary>
-internal static class KeyValueParser
+internal static partial class KeyValueParser
 {
     public static KeyValuePair<string, string> Parse(string option, string text)
     {
@@ -11,20 +13,24 @@ internal static class KeyValueParser
             : throw new UsageException($"{option} {text}: expected KEY=VALUE");
     }
 
-    /// <summary>Parses configuration keys and their values. Sizes may have a unit, as <c>segment.bytes=20M</c>.</summary>
+    /// <summary>Parses configuration keys and their values. Sizes and durations may have a unit, as <c>20M</c> and <c>3d</c>.</summary>
     public static Dictionary<string, string> ParseConfigs(string option, IEnumerable<string> texts)
     {
         Dictionary<string, string> pairs = ParseAll(option, texts);
         foreach ((string key, string value) in pairs)
-            pairs[key] = InBytes(key, value);
+            pairs[key] = WithoutUnit(key, value);
         return pairs;
     }
 
     /// <summary>
-    /// Returns <c>KEY=VALUE</c> texts for a node, whose configuration has sizes in bytes only. Texts of another form stay as they are.
+    /// Returns <c>KEY=VALUE</c> texts for a node, whose configuration has no units. Texts of another form stay as they are.
     /// </summary>
     public static string[] ForNode(IEnumerable<string>? texts) =>
-        [.. (texts ?? []).Select(static text => text.Split('=', 2) is [var key, var value] ? $"{key}={InBytes(key.Trim(), value)}" : text)];
+        [
+            .. (texts ?? []).Select(static text =>
+                text.Split('=', 2) is [var key, var value] ? $"{key}={WithoutUnit(key.Trim(), value)}" : text
+            ),
+        ];
 
     public static Dictionary<string, string> ParseAll(string option, IEnumerable<string> texts)
     {
@@ -38,8 +44,16 @@ internal static class KeyValueParser
         return pairs;
     }
 
-    private static string InBytes(string key, string value) =>
-        IsSize(key) && !value.All(char.IsAsciiDigit) && ByteSize.TryParse(value, out long bytes) ? $"{bytes}" : value;
+    /// <summary>Splits a line of pairs. A comma or a blank separates them only before a key, because values can be lists.</summary>
+    public static string[] Split(string line) => [.. BeforeKey().Split(line.Trim().Trim(',')).Where(static pair => pair.Length > 0)];
+
+    /// <summary>Returns the value of a key in bytes or milliseconds if it has a unit; otherwise as it is.</summary>
+    public static string WithoutUnit(string key, string value)
+    {
+        if (key.EndsWith(".ms", StringComparison.Ordinal))
+            return DurationText.TryParse(value.Trim(), out TimeSpan duration) ? $"{(long)duration.TotalMilliseconds}" : value;
+        return IsSize(key) && !value.All(char.IsAsciiDigit) && ByteSize.TryParse(value, out long bytes) ? $"{bytes}" : value;
+    }
 
     // Kafka's names tell which numbers are sizes: segment.bytes, log.cleaner.dedupe.buffer.size, leader.replication.throttled.rate.
     private static bool IsSize(string key) =>
@@ -47,4 +61,7 @@ internal static class KeyValueParser
         || key.EndsWith("buffer.size", StringComparison.Ordinal)
         || key.EndsWith("receive.size", StringComparison.Ordinal)
         || key.EndsWith("throttled.rate", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"[,\s]+(?=[\w.-]+\s*=)")]
+    private static partial Regex BeforeKey();
 }

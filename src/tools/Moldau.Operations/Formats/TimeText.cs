@@ -51,35 +51,7 @@ internal readonly record struct TimeText(DateTimeOffset Time, bool HasZone, bool
         if (text is ['P' or 'p', ..] or ['+', 'P' or 'p', ..])
             return TryParseIsoDuration(text, out age);
         age = TimeSpan.Zero;
-        if (text.Length < 3 || text[0] != '-')
-            return false;
-        long? number = null;
-        foreach (char letter in text.AsSpan(1))
-        {
-            if (char.IsAsciiDigit(letter))
-            {
-                number = (number ?? 0) * 10 + letter - '0';
-                if (number > 100_000_000)
-                    return false;
-                continue;
-            }
-
-            TimeSpan? unit = letter switch
-            {
-                's' => TimeSpan.FromSeconds(1),
-                'm' => TimeSpan.FromMinutes(1),
-                'h' => TimeSpan.FromHours(1),
-                'd' => TimeSpan.FromDays(1),
-                'w' => TimeSpan.FromDays(7),
-                _ => null,
-            };
-            if (number is null || unit is null || unit.Value.Ticks * (double)number > TimeSpan.FromDays(300_000).Ticks)
-                return false;
-            age += unit.Value * number.Value;
-            number = null;
-        }
-
-        return number is null && age <= TimeSpan.FromDays(300_000);
+        return text is ['-', ..] && DurationText.TryParse(text[1..], out age);
     }
 
     private static bool TryParseIsoDuration(string text, out TimeSpan age)
