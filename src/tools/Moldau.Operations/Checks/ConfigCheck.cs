@@ -67,7 +67,7 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
         string? Before(string key) => Find(present, key)?.Value;
         string? After(string key) =>
             Inherits(key) ? RetentionRisks.DefaultOf(key, defaults, ConfigSource.DynamicBroker) : Find(changes, key)?.Value ?? Before(key);
-        await WarnOfRetentionAsync(resource.Name, [new Effect(Before, After)]);
+        await WarnOfRetentionAsync([ChangeOf(resource.Name, [new Effect(Before, After)])]);
     }
 
     private async Task CheckBrokersAsync(ConfigResource resource, IReadOnlyList<ConfigChange> changes)
@@ -132,26 +132,41 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
                 "DescribeConfigs on each topic is needed"
             );
         List<(string Name, int Replicas)> heirs = [];
+        List<RetentionChange> retentions = [];
         foreach (TopicMetadata topic in topics.Where(each => configs.ContainsKey(each.Name)))
         {
             IReadOnlyList<ConfigEntry> own = configs[topic.Name];
             if (OwnValue(own, ValueCheck.MinIsr) is null)
                 heirs.Add((topic.Name, FactorOf(topic)));
-            await WarnOfRetentionAsync(topic.Name, [.. BrokersOf(topic).Select(id => effects[id].Under(own))]);
+            retentions.Add(ChangeOf(topic.Name, [.. BrokersOf(topic).Select(id => effects[id].Under(own))]));
         }
 
+        await WarnOfRetentionAsync(retentions);
         ValueCheck.WarnOfMinIsr(check, minIsr, heirs);
     }
 
-    private async Task WarnOfRetentionAsync(string topic, Effect[] effects)
+    private async Task WarnOfRetentionAsync(List<RetentionChange> changes)
     {
-        if (effects.Min(static each => each.Lowered(RetentionMs)) is { } ms)
-            await readers.BeforeRetentionAsync(topic, ms);
-        if (effects.Any(static each => each.Lowered(RetentionBytes) is not null))
-            await readers.BeforeSizeLimitAsync(topic);
+        await new RecordLoss(check).WarnAsync(changes);
+        foreach (RetentionChange change in changes)
+        {
+            if (change.RetentionMs is { } ms)
+                await readers.BeforeRetentionAsync(change.Topic, ms);
+            if (change.RetentionBytes is not null)
+                await readers.BeforeSizeLimitAsync(change.Topic);
+        }
     }
 
-    private static ConfigSource SourceOf(ConfigResource resource) =>
+    private static RetentionChange ChangeOf(string topic, Effect[] effects) =>
+        new(
+            topic,
+            effects.Min(static each => each.Lowered(RetentionMs)),
+            effects.Min(static each => each.Lowered(RetentionBytes)),
+            effects.Any(static each => each.BeginsCompaction)
+        );
+
+    /// <summary>Returns the source that a value has once it is set for a resource.</summary>
+    public static ConfigSource SourceOf(ConfigResource resource) =>
         resource.Type == ConfigResourceType.Topic ? ConfigSource.DynamicTopic
         : resource.Name.Length == 0 ? ConfigSource.DynamicDefaultBroker
         : ConfigSource.DynamicBroker;
@@ -168,15 +183,18 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
     // The values of a topic's retention keys around a change.
     private sealed record Effect(Func<string, string?> Before, Func<string, string?> After)
     {
+        public bool BeginsCompaction => Has(After, "compact") && !Has(Before, "compact");
+
         public Effect Under(IReadOnlyList<ConfigEntry> topic) =>
             new(key => OwnValue(topic, key) ?? Before(key), key => OwnValue(topic, key) ?? After(key));
 
         public long? Lowered(string key) => LimitOf(After, key) is var limit && limit < LimitOf(Before, key) ? limit : null;
 
+        private static bool Has(Func<string, string?> configs, string policy) =>
+            configs(Policy)?.Contains(policy, StringComparison.Ordinal) == true;
+
         private static long LimitOf(Func<string, string?> configs, string key) =>
-            configs(Policy)?.Contains("delete", StringComparison.Ordinal) == true
-            && long.TryParse(configs(key), CultureInfo.InvariantCulture, out long limit)
-            && limit >= 0
+            Has(configs, "delete") && long.TryParse(configs(key), CultureInfo.InvariantCulture, out long limit) && limit >= 0
                 ? limit
                 : long.MaxValue;
     }

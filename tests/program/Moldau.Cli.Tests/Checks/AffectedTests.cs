@@ -66,6 +66,21 @@ public sealed class AffectedTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lower_retention_is_estimated_without_a_group_and_without_a_question()
+    {
+        Says(
+            await RunAsync("config set cluster log.retention.ms=1m --dry-run"),
+            "retention.ms=60000 deletes about 10 of the 10 records of t"
+        );
+        Says(await RunAsync("config set topic cleanup.policy=compact --name t --dry-run"), "of the 10 records of t");
+
+        Finished changed = await RunAsync("topic alter t -c retention.bytes=1");
+
+        Says(changed, "retention.bytes=1 deletes about 10 of the 10 records of t");
+        Assert.Equal(["changed t"], changed.Lines);
+    }
+
+    [Fact]
     public async Task A_lower_inherited_retention_names_the_groups_that_have_not_read_the_records()
     {
         const string Unread = "expire at once have not been read by group behind (6 records)\n";
