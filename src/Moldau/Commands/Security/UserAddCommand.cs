@@ -1,30 +1,28 @@
 using System.CommandLine;
+using Moldau.Client.Admin;
 using Moldau.Operations.Checks;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
+using Moldau.Security.Sasl;
 
 namespace Moldau.Commands.Security;
 
 /// <summary><c>moldau user add</c>.</summary>
 internal static class UserAddCommand
 {
-    private const string DefaultMechanism = "SCRAM-SHA-512",
-        OtherMechanism = "SCRAM-SHA-256";
-
     private static readonly Argument<string> Name = new("USER") { Description = "The name of the user." };
 
-    /// <summary>The mechanism of the credential.</summary>
-    public static readonly Option<string> Mechanism = new Option<string>("--mechanism")
+    private static readonly Option<string?> Mechanism = new Option<string?>("--mechanism")
     {
-        Description = "The SASL mechanism.",
+        Description =
+            "A SASL mechanism that the user shall have. Default for a new user: SCRAM-SHA-512. A password always replaces that of each mechanism.",
         HelpName = "MECHANISM",
-        DefaultValueFactory = static _ => DefaultMechanism,
-    }.AcceptOnlyFromAmong(DefaultMechanism, OtherMechanism);
+    }.AcceptOnlyFromAmong(SaslMechanisms.ScramSha512, SaslMechanisms.ScramSha256);
 
-    private static readonly Option<int> Iterations = new("--iterations")
+    private static readonly Option<int?> Iterations = new("--iterations")
     {
-        Description = "How often the password is hashed, from 4096 to 16384.",
+        Description = $"How often the password is hashed, from 4096 to 16384. Default: as before, or {UserPassword.DefaultIterations}.",
         HelpName = "NUMBER",
-        DefaultValueFactory = static _ => 4096,
     };
 
     public static Command Create() =>
@@ -47,13 +45,11 @@ internal static class UserAddCommand
     {
         string name = session.Parsed.GetValue(Name)!;
         string password = await SecretInput.ReadPasswordAsync(name, session.Cancellation);
-        string mechanism = session.Parsed.GetValue(Mechanism)!;
-        bool exists = (await session.Admin.ScramUsers.ListAsync(session.Cancellation)).Any(user =>
-            user.User == name && user.Mechanism == mechanism
-        );
-        if (exists)
-            await LiveClients.WarnOfPasswordAsync(session.Check, name);
-        await session.Admin.ScramUsers.SetAsync(name, password, mechanism, session.Parsed.GetValue(Iterations), session.Cancellation);
+        IReadOnlyList<ScramUser> known = await session.Admin.ScramUsers.ListAsync(session.Cancellation);
+        bool exists = known.Any(user => user.User == name);
+        await UserCheck.BeforePasswordAsync(session.Check, known, name);
+        ScramUser[] credentials = UserPassword.Plan(known, name, session.Parsed.GetValue(Mechanism), session.Parsed.GetValue(Iterations));
+        await UserPassword.SetAsync(session, credentials, password);
         return ResultReport.Succeeded(session.Json, exists ? "changed the password of" : "added", name);
     }
 }

@@ -67,7 +67,11 @@ internal static class UserDeleteCommand
             return report.Complete();
         }
 
-        await LiveClients.WarnOfDeletedUsersAsync(session.Check, [.. deletions.Select(static each => each.Name)]);
+        await UserCheck.BeforeDeletionAsync(
+            session.Check,
+            users.SelectMany(static each => each),
+            [.. deletions.SelectMany(static each => each.Credentials)]
+        );
         foreach (Deletion deletion in deletions)
             await DeleteAsync(session, deletion, report);
         return report.Complete();

@@ -18,15 +18,27 @@ internal static class AclCheck
     /// <summary>Warns of the effect of valid entries that are added while others are deleted.</summary>
     public static async Task OfEffectAsync(ChangeCheck check, IReadOnlyList<AclEntry> entries, IReadOnlyList<AclEntry> deleted)
     {
-        await LiveClients.WarnOfAccessAsync(check, [.. entries.Where(static each => each.Permission == AclPermission.Deny)]);
+        await WarnOfLostAccessAsync(check, [.. entries.Where(static each => each.Permission == AclPermission.Deny)]);
         await check.RunAsync("whether a deny ACL overrides it", () => WarnOfDeniesAsync(check, entries, deleted));
     }
 
     /// <summary>Warns before the entries that a function finds are deleted.</summary>
     public static Task BeforeDeletionAsync(ChangeCheck check, Func<Task<IReadOnlyList<AclEntry>>> find) =>
         check.RunAsync(LiveClients.Question, async () =>
-            await LiveClients.WarnOfAccessAsync(check, [.. (await find()).Where(static each => each.Permission == AclPermission.Allow)])
+            await WarnOfLostAccessAsync(check, [.. (await find()).Where(static each => each.Permission == AclPermission.Allow)])
         );
+
+    // The reports of clients leave out the one that makes the change.
+    private static async Task WarnOfLostAccessAsync(ChangeCheck check, AclEntry[] entries)
+    {
+        await LiveClients.WarnOfAccessAsync(check, entries);
+        if (UserCheck.OwnName(check.Cluster) is { } own && entries.Any(entry => LetsAdminister(entry, own)))
+            check.Warn($"you are logged in as {own}, who may lose the permission to change ACLs");
+    }
+
+    private static bool LetsAdminister(AclEntry entry, string user) =>
+        entry is { ResourceType: ResourceType.Cluster, Operation: AclOperation.Alter or AclOperation.All }
+        && (entry.Principal == $"{Principal.User}:{user}" || entry.Principal == AclText.Principal("*"));
 
     private static async Task WarnOfDeniesAsync(ChangeCheck check, IEnumerable<AclEntry> entries, IReadOnlyList<AclEntry> deleted)
     {
