@@ -42,6 +42,9 @@ internal sealed partial record ConnectorStatus(
 
     public string Class => Config.GetValueOrDefault("connector.class") ?? "";
 
+    /// <summary>Gets the consumer group of a sink; null for a source.</summary>
+    public string? Group => Type == "sink" ? Config.GetValueOrDefault("consumer.override.group.id", $"connect-{Name}") : null;
+
     public IEnumerable<JobStatus> Jobs => Tasks.Prepend(Own);
 
     public bool IsStopped => Own.State == "STOPPED" && Tasks.Count == 0;
@@ -49,16 +52,21 @@ internal sealed partial record ConnectorStatus(
     /// <summary>Gets the job that says most about the connector. Connect calls a connector running although all its tasks have failed.</summary>
     public JobStatus Worst => Jobs.MaxBy(static job => Array.IndexOf(["UNASSIGNED", "RESTARTING", "FAILED"], job.State))!;
 
-    public static ConnectorStatus Read(string name, JsonNode? status, JsonNode? info) =>
-        new(
+    /// <summary>Reads the answers of a worker. The causes lose the secrets that they quote.</summary>
+    public static ConnectorStatus Read(string name, JsonNode? status, JsonNode? info)
+    {
+        Dictionary<string, string> config = (info?["config"] as JsonObject ?? [])
+            .Where(static entry => entry.Value is not null)
+            .ToDictionary(static entry => entry.Key, static entry => $"{entry.Value}");
+        new ConnectorSecrets(config).HideIn(status);
+        return new(
             name,
             $"{info?["type"] ?? status?["type"]}",
-            (info?["config"] as JsonObject ?? [])
-                .Where(static entry => entry.Value is not null)
-                .ToDictionary(static entry => entry.Key, static entry => $"{entry.Value}"),
+            config,
             JobStatus.Read(status?["connector"]),
             [.. (status?["tasks"] as JsonArray ?? []).Select(JobStatus.Read)]
         );
+    }
 
     /// <summary>Returns a value as it may be shown. A reference to a config provider is no secret.</summary>
     public static string Shown(string key, string value) =>

@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Insight;
+using Moldau.Operations.Connectors;
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Diagnosing.Rules;
 using Moldau.Operations.Formats;
@@ -136,6 +137,10 @@ internal static class Doctor
             Urgent = [.. from each in all where !each.IsOfHealth && IsUrgent(each.Finding) select each.Finding],
         };
     }
+
+    /// <summary>Returns the findings about connectors, which need no observation of the cluster.</summary>
+    public static IReadOnlyList<Finding> Examine(ClusterStatus status, ConnectApi connect, ConnectorStatus[] connectors) =>
+        [.. ConnectorRules.Apply(new Evidence(status, new DoctorOptions { Connect = connect }) { Connectors = connectors })];
 
     // An examination finds these by itself, with their details, and also on Apache Kafka.
     private static Finding FindingOf(KnownProblem problem)

@@ -19,11 +19,7 @@ internal static class ConnectorRules
 
     /// <summary>Returns whether a group is that of a sink with a finding of its own. Each retry of its tasks leaves the group.</summary>
     public static bool ExplainsRebalances(Evidence evidence, string group) =>
-        (evidence.Connectors ?? []).Any(connector =>
-            connector.Type == "sink"
-            && group == connector.Config.GetValueOrDefault("consumer.override.group.id", $"connect-{connector.Name}")
-            && Troubled(connector) is not null
-        );
+        (evidence.Connectors ?? []).Any(connector => group == connector.Group && Troubled(connector) is not null);
 
     // Between two failures a task is running, and keeps the cause until it has made progress.
     private static JobStatus? Troubled(ConnectorStatus connector) =>
