@@ -42,6 +42,18 @@ internal static class DevCommand
         HelpName = "PORT",
     };
 
+    private static readonly Option<int?> WebConsole = new("--console")
+    {
+        Description = "Serve the web console on this port. It shows the connectors of --connect, and changes the schemas of --registry.",
+        HelpName = "PORT",
+    };
+
+    private static readonly Option<int?> Registry = new("--registry")
+    {
+        Description = "Serve the schema registry on this port.",
+        HelpName = "PORT",
+    };
+
     private static readonly Option<string[]> Set = new("--set")
     {
         Description = "Set a configuration key of all nodes. Repeatable.",
@@ -67,6 +79,8 @@ internal static class DevCommand
             Data,
             Listen,
             Metrics,
+            WebConsole,
+            Registry,
             Connect,
             Set,
             Files,
@@ -83,12 +97,18 @@ internal static class DevCommand
                     )
                     {
                         Metrics = parsed.GetValue(Metrics),
+                        WebConsole = parsed.GetValue(WebConsole),
+                        Registry = parsed.GetValue(Registry),
                         Connect = parsed.GetValue(Connect),
                         Files = parsed.GetValue(Files)!,
                     },
                     parsed.GetValue(Level)
                 )
         );
-        return command.WithExamples("moldau dev --nodes 3", "moldau dev --nodes 3 --listen 127.0.0.1:19092 --data /tmp/cluster");
+        return command.WithExamples(
+            "moldau dev --nodes 3",
+            "moldau dev --console 8080 --registry 8081 --connect 8083",
+            "moldau dev --nodes 3 --listen 127.0.0.1:19092 --data /tmp/cluster"
+        );
     }
 }

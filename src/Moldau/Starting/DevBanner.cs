@@ -28,6 +28,8 @@ internal static class DevBanner
         StartBanner.WriteExamples(target, string.Join(',', addresses));
         if (running.Length > 1)
             target.WriteLine($"Health: moldau cluster status --bootstrap {string.Join(',', addresses)}");
+        if (!nodes.ServiceAddresses.Any())
+            target.WriteLine("For the web console and the schema registry, add --console 8080 --registry 8081.");
         if (takesInput)
             target.WriteLine("Type the number of a node and Enter to stop it, and again to start it.");
         target.WriteLine("Stop with Ctrl+C.");

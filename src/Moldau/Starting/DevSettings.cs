@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Broker;
+using Moldau.Hosting.Services.Web;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 
@@ -19,6 +20,12 @@ internal sealed record DevSettings(int Nodes, string? DataDirectory, string List
     /// Gets <c>--metrics</c>: the port of the first node's metrics; the others use the ports after it. Null: no node has metrics.
     /// </summary>
     public int? Metrics { get; init; }
+
+    /// <summary>Gets the port of the web console; null: there is none.</summary>
+    public int? WebConsole { get; init; }
+
+    /// <summary>Gets the port of the schema registry; null: there is none.</summary>
+    public int? Registry { get; init; }
 
     /// <summary>Gets the port of a Connect worker; null: there is none.</summary>
     public int? Connect { get; init; }
@@ -40,15 +47,19 @@ internal sealed record DevSettings(int Nodes, string? DataDirectory, string List
         if (Nodes is < 1 or > NodesMax)
             throw new UsageException($"--nodes {Nodes}: expected 1 to {NodesMax}");
         string cluster = string.Join(',', Addresses());
+        // First, so that --set can name another worker.
+        string[] worker = WebConsole is not null && Connect is > 0 ? [$"{ConsoleKeys.ConnectUrl.Name}=http://127.0.0.1:{Connect}"] : [];
         NodeConfiguration[] configurations =
         [
             .. Enumerable
                 .Range(1, Nodes)
                 .Select(node =>
-                    new StartSettings(null, FolderOf(node), null, Sets)
+                    new StartSettings(null, FolderOf(node), null, [.. worker, .. Sets])
                     {
                         Cluster = cluster,
                         Node = node,
+                        WebConsole = WebConsole?.ToString(CultureInfo.InvariantCulture),
+                        Registry = Registry?.ToString(CultureInfo.InvariantCulture),
                         Metrics = Metrics is { } port ? $"{port + node - 1}" : null,
                     }.Load()
                 ),

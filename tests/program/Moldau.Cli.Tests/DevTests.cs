@@ -58,7 +58,7 @@ public sealed class DevTests(MoldauCli cli)
         int web = FreePorts.NextPair(),
             port = FreePorts.NextForDev(3);
         string[] cluster = ["dev", "--nodes", "3", "--data", cli.PathOf(MoldauCli.NewName("dev")), "--listen", $"127.0.0.1:{port}"];
-        string[] services = ["--set", $"moldau.console.listener={web}", "--set", $"moldau.registry.listener={web + 1}"];
+        string[] services = ["--console", $"{web}", "--registry", $"{web + 1}"];
         await DevCluster.RunAsync([.. cluster, .. services], async process =>
         {
             await process.StandardInput.WriteLineAsync("1");
