@@ -7,4 +7,7 @@ internal sealed class PageException(int status, string message) : Exception(mess
 {
     /// <summary>Gets the status code of the response.</summary>
     public int Status => status;
+
+    /// <summary>Gets the name of the form's field that is the cause; null if none is.</summary>
+    public string? Field { get; init; }
 }

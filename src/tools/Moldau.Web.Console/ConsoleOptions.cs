@@ -16,7 +16,7 @@ internal sealed record ConsoleOptions
     /// <summary>Gets how long a silent broker may delay a page; null for the time limit of the client's operations.</summary>
     public TimeSpan? Wait { get; init; }
 
-    /// <summary>Gets the Connect cluster whose connectors all visitors see; null for none. The console disposes it.</summary>
+    /// <summary>Gets the Connect cluster whose connectors are shown; null for none. The console disposes it.</summary>
     public ConnectApi? Connect { get; init; }
 
     /// <summary>Gets a function that returns how a visitor reaches the schema registry; null if there is none.</summary>

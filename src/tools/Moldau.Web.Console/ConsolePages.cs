@@ -1,4 +1,5 @@
 using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 
@@ -22,6 +23,7 @@ internal static class ConsolePages
             ["/tables"] = TablesPage.WriteListAsync,
             ["/table"] = TablesPage.WriteDetailsAsync,
             ["/connectors"] = ConnectorsPage.WriteAsync,
+            ["/connector"] = ConnectorPage.WriteAsync,
             ["/mirrors"] = MirrorsPage.WriteListAsync,
             ["/mirror"] = MirrorsPage.WriteDetailsAsync,
             ["/groups"] = GroupsPage.WriteAsync,
@@ -41,45 +43,48 @@ internal static class ConsolePages
             ["/usage"] = UsagePage.WriteAsync,
         };
 
-    /// <summary>Gets what forms do, by path. Each returns the address that shows the result.</summary>
-    public static IReadOnlyDictionary<string, Func<PageRequest, Task<string>>> Actions { get; } =
-        new Dictionary<string, Func<PageRequest, Task<string>>>(StringComparer.Ordinal)
+    /// <summary>Gets the forms, by path.</summary>
+    public static IReadOnlyDictionary<string, Form> Actions { get; } =
+        new[]
         {
-            ["/create-topic"] = TopicActions.CreateAsync,
-            ["/set-topic"] = TopicActions.SetAsync,
-            ["/add-partitions"] = TopicActions.AddPartitionsAsync,
-            ["/delete-topic"] = TopicActions.DeleteAsync,
-            ["/write-record"] = RecordActions.WriteAsync,
-            ["/copy-record"] = RecordActions.CopyAsync,
-            ["/register-schema"] = SchemaActions.RegisterAsync,
-            ["/set-compatibility"] = SchemaActions.SetLevelAsync,
-            ["/delete-schema"] = SchemaActions.DeleteAsync,
-            ["/pause-table"] = TableActions.PauseAsync,
-            ["/resume-table"] = TableActions.ResumeAsync,
-            ["/retry-table"] = TableActions.RetryAsync,
-            ["/pause-mirror"] = static form => MirrorsPage.SetPausedAsync(form, isPaused: true),
-            ["/resume-mirror"] = static form => MirrorsPage.SetPausedAsync(form, isPaused: false),
-            ["/terminate-transaction"] = ClusterActions.TerminateAsync,
-            ["/set-broker"] = ClusterActions.SetOfBrokerAsync,
-            ["/move-group"] = GroupActions.MoveAsync,
-            ["/delete-group"] = GroupActions.DeleteAsync,
-            ["/add-user"] = UserActions.AddAsync,
-            ["/delete-user"] = UserActions.DeleteAsync,
-            ["/add-permission"] = UserActions.AddPermissionAsync,
-            ["/delete-permission"] = UserActions.DeletePermissionAsync,
-            ["/set-quota"] = UserActions.SetQuotaAsync,
-        };
+            TopicActions.Create,
+            TopicActions.AddPartitions,
+            TopicActions.Trim,
+            TopicActions.Delete,
+            ConfigActions.SetOfTopic,
+            ConfigActions.SetOfBroker,
+            RecordActions.Produce,
+            RecordActions.Copy,
+            SchemaActions.Register,
+            SchemaActions.SetLevel,
+            SchemaActions.Delete,
+            ConnectorActions.Pause,
+            ConnectorActions.Resume,
+            ConnectorActions.Restart,
+            TableActions.Pause,
+            TableActions.Resume,
+            TableActions.Retry,
+            MirrorActions.Pause,
+            MirrorActions.Resume,
+            TransactionActions.Abort,
+            GroupActions.Reset,
+            GroupActions.ConfirmReset,
+            GroupActions.Delete,
+            UserActions.Add,
+            UserActions.Delete,
+            AclActions.Add,
+            AclActions.Remove,
+            QuotaActions.Set,
+            QuotaActions.Change,
+            QuotaActions.Remove,
+        }.ToDictionary(static form => $"/{form.Path}", StringComparer.Ordinal);
 
-    /// <summary>Gets the pages that answer a form without changing anything, by path.</summary>
-    public static IReadOnlyDictionary<string, Func<PageRequest, Html, Task>> Previews { get; } =
-        new Dictionary<string, Func<PageRequest, Html, Task>>(StringComparer.Ordinal) { ["/check-schema"] = SchemaEditor.CheckAsync };
-
-    /// <summary>Gets the forms that are shown again below their failure, because their text is too long to type twice, by path.</summary>
-    public static IReadOnlyDictionary<string, Action<PageRequest, Html>> Corrections { get; } =
-        new Dictionary<string, Action<PageRequest, Html>>(StringComparer.Ordinal)
+    /// <summary>Gets the search forms that stay when their page fails, by path.</summary>
+    public static IReadOnlyDictionary<string, Action<Html, PageRequest>> Searches { get; } =
+        new Dictionary<string, Action<Html, PageRequest>>(StringComparer.Ordinal)
         {
-            ["/write-record"] = RecordForm.WriteAgain,
-            ["/check-schema"] = SchemaEditor.WriteAgain,
-            ["/register-schema"] = SchemaEditor.WriteAgain,
+            ["/records"] = RecordsPage.WriteForm,
+            ["/tail"] = TailPage.WriteForm,
+            ["/access"] = AccessPage.WriteForm,
         };
 }

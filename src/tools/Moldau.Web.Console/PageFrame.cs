@@ -1,3 +1,4 @@
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web;
@@ -49,20 +50,33 @@ internal static class PageFrame
         );
         if (html.Reader is { } reader)
         {
-            html.BeginForm("logout");
+            html.Write($"<form method=\"post\" action=\"logout\"><input type=\"hidden\" name=\"token\" value=\"{html.FormToken}\">");
             html.Write($"<span>{reader}</span><button>Log out</button></form>");
         }
 
-        html.Write($"</div></header>");
+        html.Write($"</div><p id=\"stale\" role=\"status\" hidden></p></header>");
         WriteSections(html, section);
-        html.Write($"<main id=\"main\" data-refresh=\"{refreshSeconds}\"><div class=\"title\"><h1>{title}</h1><div class=\"actions\">");
+        html.Write(
+            $"<main id=\"main\" data-refresh=\"{refreshSeconds}\"><div class=\"title\"><h1>{Names.Shown(title)}</h1><div class=\"actions\">"
+        );
         actions?.Invoke(new ActionBar(html));
         html.Write($"</div></div>");
+        if (html.Outcome is { } outcome)
+            WriteOutcome(html, outcome);
         html.MarkTop();
     }
 
     /// <summary>Ends a page.</summary>
     public static void End(Html html) => html.Write($"</main></body></html>");
+
+    private static void WriteOutcome(Html html, Outcome outcome)
+    {
+        (string tone, string mark) = outcome.IsConfirmed ? ("good", "✓") : ("warn", "▲ Accepted, but not confirmed:");
+        html.Write($"<div id=\"outcome\" role=\"status\"><p class=\"health {tone}\">{mark} {outcome.Text}</p>");
+        foreach (string warning in outcome.Warnings)
+            html.Write($"<p class=\"warning\">Warning: {ErrorWords.In(warning)}.</p>");
+        html.Write($"</div>");
+    }
 
     private static void WriteSections(Html html, string current)
     {

@@ -2,19 +2,20 @@ using System.Globalization;
 using Moldau.Client.Producing;
 using Moldau.Http;
 using Moldau.Operations;
-using Moldau.Operations.Checks;
 using Moldau.Operations.Connectors;
 using Moldau.Operations.Tables;
-using Moldau.Web.Pages;
 using Moldau.Web.Records;
 using Moldau.Web.Schemas;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web;
 
-/// <summary>Represents a request for a page, or a form that was sent, with the access that the reader has to the cluster.</summary>
-internal sealed class PageRequest(HttpRequest request, Visitor visitor)
+/// <summary>Represents a request for a page, with the access that the reader has to the cluster.</summary>
+internal class PageRequest(HttpRequest request, Visitor visitor)
 {
+    /// <summary>The field of a form with the address of the page that it belongs to.</summary>
+    public const string BackField = "back";
+
     private readonly FormFields fields = new(request);
     private readonly long begun = visitor.Cluster.Time.GetTimestamp();
 
@@ -36,8 +37,8 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <summary>Gets the schemas that the reader may see.</summary>
     public ConsoleSchemas Schemas => visitor.Schemas;
 
-    /// <summary>Gets the reader's producer.</summary>
-    public Producer Producer => visitor.Producer;
+    /// <summary>Gets the reader's producer, which creates no topics.</summary>
+    public Producer Producer => visitor.FormProducer;
 
     /// <summary>Gets the connections that the reader's live tails keep between their polls. For pages, not for forms.</summary>
     public TailConnections Tails => visitor.Tails;
@@ -51,44 +52,60 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <summary>Gets what the doctor finds with the permissions of the reader.</summary>
     public Checkup Checkup => visitor.Checkup;
 
-    /// <summary>Returns a field without blanks around it; empty if it is missing.</summary>
+    /// <summary>Gets the page of the console that the reader has come from; null if it is not known.</summary>
+    public string? Back
+    {
+        get
+        {
+            string referrer = Uri.TryCreate(request.Header("referer"), UriKind.Absolute, out Uri? url)
+                    ? $"./{url.Segments[^1]}{url.Query}"
+                    : "",
+                address = request.Method == "POST" ? fields[BackField] : referrer,
+                path = $"/{address.Split('?')[0].TrimStart('.').Trim('/')}";
+            bool isPage = address.Length > 0 && (ConsolePages.All.ContainsKey(path) || path == "/records");
+            string query = address.Split('?', 2) is [_, var given] ? $"?{given}" : "";
+            return isPage && path != request.Path ? (path == "/" ? "./" : path[1..]) + query : null;
+        }
+    }
+
+    /// <inheritdoc cref="FormFields.this"/>
     public string this[string name] => fields[name];
+
+    /// <summary>Returns the exception for a mistake in a field.</summary>
+    public static PageException Mistake(string field, string message, int status = 400) => new(status, message) { Field = field };
 
     /// <inheritdoc cref="FormFields.Exact"/>
     public string Exact(string name) => fields.Exact(name);
 
-    /// <summary>Gets all fields.</summary>
-    public FormFields Fields => fields;
-
-    /// <summary>Runs the checks of a change, unless the reader has accepted their warnings. They do not wait for a silent broker.</summary>
-    /// <exception cref="UnacceptedException">They have warnings.</exception>
-    public async Task CheckAsync(Func<ChangeCheck, Task> checks)
-    {
-        if (this[WarningPage.Accepted].Length > 0)
-            return;
-        List<string> warnings = [];
-        await checks(new ChangeCheck(visitor.PromptCluster, warnings.Add, warnings.Add));
-        if (warnings.Count > 0)
-            throw new UnacceptedException(warnings);
-    }
-
     /// <summary>Returns a number; null if it is missing.</summary>
     /// <exception cref="PageException">It is no number.</exception>
-    public int? Number(string name) =>
-        this[name] is not { Length: > 0 } text ? null
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number
-        : throw new PageException(400, $"{name} has to be a number, not '{text}'.");
-
-    /// <summary>Returns a field that the page cannot do without.</summary>
-    /// <exception cref="PageException">It is missing.</exception>
-    public string Required(string name) =>
-        this[name] is { Length: > 0 } text ? text : throw new PageException(400, $"'{name}' is missing.");
-
-    /// <summary>Returns a required field that the reader has typed once more, to confirm a change that cannot be undone.</summary>
-    /// <exception cref="PageException">It is missing, or the reader has typed something else.</exception>
-    public string Confirmed(string name, string what, string purpose)
+    public int? Number(string name)
     {
-        string text = Required(name);
-        return this["confirmed"] == text ? text : throw new PageException(400, $"Type {what}, {text}, to {purpose}.");
+        if (this[name] is not { Length: > 0 } text)
+            return null;
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            ? number
+            : throw Mistake(name, $"{LabelOf(name)} has to be a number, not '{text}'.");
     }
+
+    /// <summary>Returns a field that the page cannot do without, exactly: blanks are a part of a name.</summary>
+    /// <exception cref="PageException">It is missing.</exception>
+    public string Required(string name) => Exact(name) is { Length: > 0 } text ? text : throw Mistake(name, $"{LabelOf(name)} is missing.");
+
+    /// <summary>Parses a field, without the blanks around it. A refusal of the parser becomes a mistake in that field.</summary>
+    /// <exception cref="PageException">The parser refuses it.</exception>
+    public T Parse<T>(string name, Func<string, T> parse)
+    {
+        try
+        {
+            return parse(this[name]);
+        }
+        catch (Exception e) when (e is UsageException or PageException { Field: null })
+        {
+            throw Mistake(name, e.Message);
+        }
+    }
+
+    /// <summary>Returns how a message names a field.</summary>
+    protected virtual string LabelOf(string name) => $"'{name}'";
 }

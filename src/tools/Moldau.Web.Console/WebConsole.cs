@@ -1,11 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
-using Moldau.Client.Schemas;
 using Moldau.Http;
-using Moldau.Operations;
 using Moldau.Protocol;
 using Moldau.Runtime;
-using Moldau.Security;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 using Moldau.Web.Producing;
@@ -20,22 +18,11 @@ namespace Moldau.Web;
 /// </summary>
 internal sealed class WebConsole : IAsyncDisposable
 {
-    private const string PageType = "text/html; charset=utf-8";
-
-    // Records are written by strangers. Should their text ever become markup, it could neither run a script nor ask another server.
-    private static readonly string[] PageHeaders =
-    [
-        "Content-Security-Policy: default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; "
-            + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-        "X-Content-Type-Options: nosniff",
-        "Referrer-Policy: same-origin",
-        "Cross-Origin-Resource-Policy: same-origin",
-    ];
-
-    private const int FormBytes = 1024 * 1024;
-
     private static readonly string[] Methods = ["GET", "HEAD", "POST"];
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMinutes(30);
+
+    // A page that has failed for a reason that may pass is read again after this time.
+    private const int RetrySeconds = 5;
 
     // What a page of records holds: two fetches, and the records that it shows.
     private const int ScanBytes = 1024 * 1024;
@@ -47,7 +34,8 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly WebServer server;
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
-    private readonly ILogger logger;
+    private readonly PageFailures failures;
+    private readonly FormDesk forms;
     private readonly ConsoleOptions console;
 
     /// <summary>Initializes the console and begins to serve it.</summary>
@@ -59,13 +47,14 @@ internal sealed class WebConsole : IAsyncDisposable
     public WebConsole(WebAddress address, ClientOptions options, TimeProvider time, ILogger logger, ConsoleOptions? console = null)
     {
         this.console = console ??= new ConsoleOptions();
-        this.logger = logger;
         memory = address.Memory.Http;
         options = options with { ClientId = "moldau-console" };
         server = new WebServer(address, new WebSite("console", Methods, AnswerTime, AnswerAsync), time, logger);
         everybody = new Visitor(user: null, options, console, server.Scheduler, server.Stopping);
         if (address.Logins is not null)
-            logins = new LoginDesk(address, options, console, server.Scheduler, SendPageAsync, server.Stopping);
+            logins = new LoginDesk(address, options, console, server.Scheduler, PageStream.SendAsync, server.Stopping);
+        failures = new PageFailures(logger, server.Stopping);
+        forms = new FormDesk(logins, console.Connect, failures, logger);
         server.Start();
     }
 
@@ -94,14 +83,17 @@ internal sealed class WebConsole : IAsyncDisposable
 
         Visitor? visitor = logins is null ? everybody : logins.Find(request);
         reply.IsForUser = visitor is not null;
+        FormFields? query = request.Method == "POST" ? null : new FormFields(request);
         var html = new Html
         {
             Cluster = console.Name,
             Reader = visitor?.User,
             FormToken = visitor?.FormToken ?? "",
-            Query = request.Method == "POST" ? null : new FormFields(request),
+            PageId = Secret.New(server.Scheduler),
+            Query = query,
+            Address = query is null ? "./" : (request.Path == "/" ? "./" : request.Path[1..]) + query.With().TrimEnd('?'),
+            Outcome = visitor?.Submissions.Find(query?[FormFields.Done] ?? ""),
         };
-        PageRequest? form = null;
         try
         {
             if (await ConsoleAssets.TrySendAsync(request.Path, console.Color, reply))
@@ -109,28 +101,30 @@ internal sealed class WebConsole : IAsyncDisposable
             if (logins is not null && await logins.TryAnswerAsync(request, body, reply, html, visitor))
                 return;
             if (request.Method == "POST")
-                await ActAsync(request.Path, form = await ReadFormAsync(request, body, visitor!), reply, html);
+                await forms.AnswerAsync(request, body, reply, html, visitor!);
             else
                 await ShowAsync(request, reply, html, visitor!);
         }
-        catch (Exception e) when (!reply.HasBegun && Explain(e) is { } found)
+        catch (Exception e) when (!reply.HasBegun && failures.Explain(e) is { } failure)
         {
-            WriteFailure(request, form, html, found.Message);
-            await SendPageAsync(html.Take(), found.Status, reply);
+            WriteFailure(request, html, failure, page: null);
+            await PageStream.SendAsync(html.Take(), failure.Status, reply);
         }
     }
 
-    private static void WriteFailure(HttpRequest request, PageRequest? form, Html html, string message)
+    // A search keeps its form.
+    private static void WriteFailure(HttpRequest request, Html html, PageFailure failure, PageRequest? page)
     {
+        bool isForm = request.Method == "POST",
+            mayPass = !isForm && failure.Status is 404 or >= 500 && failure.Field is null;
+        Action<Html, PageRequest>? search = page is null ? null : ConsolePages.Searches.GetValueOrDefault(request.Path);
         html.Take();
-        PageFrame.Begin(html, request.Method == "POST" ? "This was not done" : "This page cannot be shown", "");
-        html.Write($"<p class=\"bad\" role=\"alert\">{message}</p>");
-        if (form is not null && ConsolePages.Corrections.TryGetValue(request.Path, out Action<PageRequest, Html>? write))
-            write(form, html);
+        html.Mistake = new Mistake(failure.Field, failure.Message);
+        PageFrame.Begin(html, isForm ? "This was not done" : "This page cannot be shown", "", mayPass ? RetrySeconds : 0);
+        search?.Invoke(html, page!);
+        html.Write($"<p class=\"bad failure\" role=\"alert\"{new Flag("hidden", html.HasShownMistake)}>{failure.Message}</p>");
         PageFrame.End(html);
     }
-
-    private static Task SendPageAsync(byte[] page, int status, HttpReply reply) => reply.SendAsync(status, PageType, page, PageHeaders);
 
     private async Task ShowAsync(HttpRequest request, HttpReply reply, Html html, Visitor visitor)
     {
@@ -144,11 +138,12 @@ internal sealed class WebConsole : IAsyncDisposable
         {
             await WritePageAsync(request.Path, page, reply, html, silence);
         }
-        catch (Exception e) when (e is KafkaException or PageException && !reply.HasBegun && Explain(e) is { Status: 503 } found)
+        catch (Exception e) when (!reply.HasBegun && failures.Explain(e) is { } failure)
         {
-            WriteFailure(request, form: null, html, found.Message);
-            silence.WriteSuspects();
-            await SendPageAsync(html.Take(), found.Status, reply);
+            WriteFailure(request, html, failure, page);
+            if (failure.Status == 503 && e is KafkaException or PageException)
+                await silence.WriteSuspectsAsync();
+            await PageStream.SendAsync(html.Take(), failure.Status, reply);
         }
     }
 
@@ -157,7 +152,7 @@ internal sealed class WebConsole : IAsyncDisposable
         switch (path)
         {
             case "/records":
-                await RecordsPage.WriteAsync(page, html, new PageStream(reply, html, silence, PageType, PageHeaders));
+                await RecordsPage.WriteAsync(page, html, new PageStream(reply, html, silence));
                 return;
             case "/export":
                 await RecordsExport.SendAsync(page, reply);
@@ -170,87 +165,7 @@ internal sealed class WebConsole : IAsyncDisposable
         if (!ConsolePages.All.TryGetValue(path, out Func<PageRequest, Html, Task>? write))
             throw new PageException(404, $"There is no page '{path}'.");
         await write(page, html);
-        silence.Write();
-        await SendPageAsync(html.Take(), 200, reply);
+        await silence.WriteAsync();
+        await PageStream.SendAsync(html.Take(), 200, reply);
     }
-
-    private async Task<PageRequest> ReadFormAsync(HttpRequest request, RequestBody body, Visitor visitor)
-    {
-        var form = new PageRequest(request with { Body = await body.ReadAsync(FormBytes) }, visitor);
-        if (!ConsolePages.Actions.ContainsKey(request.Path) && !ConsolePages.Previews.ContainsKey(request.Path))
-            throw new PageException(404, $"Nothing is done at '{request.Path}'.");
-        if (ForeignRequests.IsFromOtherPage(request) || !visitor.HasSent(form["token"]))
-            throw new PageException(403, "This form is too old, or not from this console. Open the page again, and repeat it.");
-        // A body can take minutes.
-        if (logins is not null)
-            await logins.ConfirmFormAsync(request);
-        return form;
-    }
-
-    private static async Task ActAsync(string path, PageRequest form, HttpReply reply, Html html)
-    {
-        if (ConsolePages.Actions.TryGetValue(path, out Func<PageRequest, Task<string>>? act))
-        {
-            try
-            {
-                await reply.RedirectAsync(await act(form));
-            }
-            catch (UnacceptedException open)
-            {
-                WarningPage.Write(html, path[1..], form.Fields, open.Warnings);
-                await SendPageAsync(html.Take(), 409, reply);
-            }
-
-            return;
-        }
-
-        await ConsolePages.Previews[path](form, html);
-        await SendPageAsync(html.Take(), 200, reply);
-    }
-
-    private (int Status, string Message)? Explain(Exception failure)
-    {
-        switch (failure)
-        {
-            case PageException page:
-                return (page.Status, page.Message);
-            case UsageException:
-                return (400, failure.Message);
-            case KafkaException { Code: ErrorCode.UnknownTopicOrPartition } missing:
-                return (404, missing.Message.Replace(missing.Code.KafkaName(), "no such topic or partition", StringComparison.Ordinal));
-            // Browsers would ask for a login of their own after 401.
-            case SchemaRegistryException { Status: >= 400 and < 500 } refusal:
-                return (refusal.Status == 401 ? 403 : refusal.Status.Value, refusal.Message);
-            case KafkaException kafka:
-                return (StatusOf(kafka.Code), FailureText.Of(kafka));
-            case OperationCanceledException when server.Stopping.IsCancellationRequested:
-                return (503, "The console is being stopped.");
-            // The connection is closed.
-            case IOException:
-                return null;
-            default:
-                logger.WebFailed(failure);
-                return (500, "This is a fault of the console. The log has its details.");
-        }
-    }
-
-    private static int StatusOf(ErrorCode error) =>
-        error switch
-        {
-            ErrorCode.InvalidTopicException
-            or ErrorCode.InvalidConfig
-            or ErrorCode.InvalidPartitions
-            or ErrorCode.InvalidReplicationFactor
-            or ErrorCode.InvalidReplicaAssignment
-            or ErrorCode.InvalidRequest
-            or ErrorCode.InvalidRecord
-            or ErrorCode.InvalidGroupId
-            or ErrorCode.MessageTooLarge
-            or ErrorCode.RecordListTooLarge
-            or ErrorCode.PolicyViolation
-            or ErrorCode.UnacceptableCredential => 400,
-            ErrorCode.GroupIdNotFound or ErrorCode.ResourceNotFound or ErrorCode.TransactionalIdNotFound => 404,
-            ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup => 409,
-            _ => AccessErrors.IsRefusal(error) ? 403 : 503,
-        };
 }

@@ -1,41 +1,115 @@
 using System.Net;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Client;
 using Moldau.Operations.Connectors;
+using Moldau.Runtime;
+using Moldau.Testing;
 
 namespace Moldau.Web.Tests;
 
 public sealed class ConnectorPageTests
 {
+    private static readonly string Address = $"connector?name={Uri.EscapeDataString(JavaWorker.Name)}";
+
     [Fact]
-    public async Task A_failed_task_of_Javas_worker_is_shown_with_its_root_cause_and_without_its_configuration()
+    public async Task A_failed_task_is_shown_with_its_root_cause_and_the_lag_of_its_sink()
     {
-        ConnectApi connect = new("user:hunter2@connect.example", TimeSpan.FromMinutes(1), TimeProvider.System, new JavaWorker());
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = connect });
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = new JavaWorker().Open() });
+        await cluster.Kafka.ProduceAsync("orders", "1", "an order");
+        await cluster.CommitAsync($"connect-{JavaWorker.Name}", "orders", 0);
+        const string Cause = "ConnectException: Exiting Caused by: [hidden] is refused";
 
-        string page = await cluster.Browser.PageAsync("connectors");
+        string list = await cluster.Browser.PageAsync("connectors"),
+            page = await cluster.Browser.PageAsync(Address);
 
-        Assert.Equal(
-            ["shop <1>", "JdbcSinkConnector", "task 0", "failed", "w:8083", "ConnectException: Exiting Caused by: no table"],
-            Assert.Single(PageText.Rows(page))
-        );
-        Assert.DoesNotContain("hunter2", page, StringComparison.Ordinal);
+        Assert.Equal([JavaWorker.Name, "JdbcSinkConnector", "failed", "0 of 1", "1", Cause], Assert.Single(PageText.Rows(list)));
+        Assert.Equal(["task 0", "failed", "w:8083", Cause], PageText.Rows(page)[1]);
+        Assert.Contains("Lag (records) 1", PageText.Of(page), StringComparison.Ordinal);
+        Assert.DoesNotContain(JavaWorker.Password, list + page, StringComparison.Ordinal);
     }
 
-    private sealed class JavaWorker : HttpMessageHandler
+    [Fact]
+    public async Task The_overview_is_not_healthy_while_a_connector_has_failed_or_its_worker_is_down()
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromResult(
-                new HttpResponseMessage(HttpStatusCode.OK)
-                {
-                    Content = new StringContent(
-                        """
-                        {"shop <1>": {
-                          "info": {"type": "sink", "config": {"connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector", "connection.password": "hunter2"}},
-                          "status": {
-                            "connector": {"state": "RUNNING", "worker_id": "w:8083"},
-                            "tasks": [{"id": 0, "state": "FAILED", "worker_id": "w:8083", "trace": "ConnectException: Exiting\n\tat a\nCaused by: no table\n\tat b"}]}}}
-                        """
-                    ),
-                }
-            );
+        var worker = new JavaWorker();
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = worker.Open() });
+
+        string page = PageText.Of(await cluster.Browser.PageAsync(""));
+        Assert.Contains("The cluster needs attention", page, StringComparison.Ordinal);
+        Assert.Contains($"Connector {JavaWorker.Name} has failed", page, StringComparison.Ordinal);
+        Assert.DoesNotContain(JavaWorker.Password, page, StringComparison.Ordinal);
+
+        worker.TaskState = "RUNNING";
+        Assert.Contains("The cluster is healthy", await cluster.Browser.PageAsync(""), StringComparison.Ordinal);
+        worker.IsDown = true;
+        Assert.Matches("(?s)needs attention.*The state of the connectors is unknown", await cluster.Browser.PageAsync(""));
+    }
+
+    [Fact]
+    public async Task Connectors_need_Describe_on_the_cluster_and_their_forms_Alter()
+    {
+        Dictionary<string, string> configuration = new()
+        {
+            ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            ["allow.everyone.if.no.acl.found"] = "true",
+        };
+        await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Configuration = configuration });
+        var worker = new JavaWorker();
+        await using var console = new WebConsole(
+            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
+            ClientOptions.For(kafka.BootstrapServers),
+            TimeProvider.System,
+            NullLogger.Instance,
+            new ConsoleOptions { Connect = worker.Open() }
+        );
+        using var browser = new Browser(console.Url);
+        (string, string)[] acl = [("user", "ANONYMOUS"), ("resource", "cluster")];
+        await browser.ActAsync("add-permission", [.. acl, ("operation", "describe,alter")]);
+        Assert.Equal(HttpStatusCode.OK, (await browser.ActAsync("pause-connector", ("name", JavaWorker.Name))).Status);
+
+        await browser.ActAsync("add-permission", [.. acl, ("operation", "alter"), ("permission", "deny")]);
+
+        Assert.Contains("paused", await browser.PageAsync(Address), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Forbidden, (await browser.ActAsync("resume-connector", ("name", JavaWorker.Name))).Status);
+        Assert.Equal(["pause"], worker.Orders);
+    }
+
+    [Theory]
+    [InlineData("connection.password", "p@ss w/rd", "login p@ss w/rd, or p%40ss%20w%2Frd", "login [hidden], or [hidden]")]
+    [InlineData(
+        "connection.url",
+        "jdbc:postgresql://db/shop?user=a&password=s3cret",
+        "No driver for jdbc:postgresql://db/shop?user=a&password=s3cret",
+        "No driver for jdbc:postgresql://db/shop?user=a&password=[hidden]"
+    )]
+    [InlineData("connection.uri", "mongodb://app:s3cret@db/shop", "app has sent s3cret", "app has sent [hidden]")]
+    [InlineData(
+        "connection.uri",
+        "${file:/secrets:uri}",
+        "cannot reach https://app:s3/cr@t@db/shop",
+        "cannot reach https://app:[hidden]@db/shop"
+    )]
+    [InlineData("url", "x", "jdbc:oracle:thin:app/s3cret@db:1521", "jdbc:oracle:thin:app/[hidden]@db:1521")]
+    [InlineData("url", "x", "Server=db;Pwd={a;b};User=app", "Server=db;Pwd={[hidden]};User=app")]
+    [InlineData(
+        "consumer.override.sasl.jaas.config",
+        "Plain required username=\"a\" password=\"s3 cret\";",
+        "found 's3 cret'",
+        "found '[hidden]'"
+    )]
+    [InlineData("basic.auth.user.info", "app:s3cret", "401 for s3cret", "401 for [hidden]")]
+    [InlineData("ssl.private.key", "first line\nsecond line", "bad key first line\nsecond line", "bad key [hidden]")]
+    [InlineData("topics", "orders", "http://db:8080/orders fails", "http://db:8080/orders fails")]
+    public void A_trace_loses_the_secrets_of_its_connector_and_the_credentials_of_URLs(string key, string value, string trace, string cause)
+    {
+        var status = new JsonObject
+        {
+            ["connector"] = new JsonObject { ["state"] = "FAILED", ["trace"] = trace },
+        };
+
+        var connector = ConnectorStatus.Read("a", status, new JsonObject { ["config"] = new JsonObject { [key] = value } });
+
+        Assert.Equal(cause, connector.Own.Cause);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Moldau.Cli.Fixtures.Http;
+using Moldau.Client.Admin;
 using Moldau.Web.Pages;
 
 namespace Moldau.Web.Tests;
@@ -21,7 +22,8 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         ("operation", "read"),
         ("resource", $"topic:{LoginNode.Topic}"),
         ("to", "beginning"),
-        ("offsets", $"{LoginNode.Topic}:0:0"),
+        ("offsets", $"{LoginNode.Topic}:0:0:1"),
+        ("before", "end"),
         ("target", LoginNode.Topic),
         ("value", "1"),
         ("setting", "retention.ms"),
@@ -113,7 +115,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     [InlineData("read", $"topic:{LoginNode.Topic}", "export record records tail value", "")]
     [InlineData("write", $"topic:{LoginNode.Topic}", "", $"write-record topics/{LoginNode.Topic}")]
     [InlineData("create", $"topic:{LoginNode.Topic}", "", "")]
-    [InlineData("delete", $"topic:{LoginNode.Topic}", "", "delete-topic")]
+    [InlineData("delete", $"topic:{LoginNode.Topic}", "", "delete-topic trim-topic")]
     [InlineData("alter", $"topic:{LoginNode.Topic}", "", "add-partitions")]
     [InlineData("describe-configs", $"topic:{LoginNode.Topic}", "", "")]
     [InlineData("alter-configs", $"topic:{LoginNode.Topic}", "", "set-topic")]
@@ -194,7 +196,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         await admin.LogInAsync(LoginNode.Password);
         await admin.ActAsync("create-topic", ("name", "open"), ("partitions", "1"));
         await admin.ActAsync("write-record", ("topic", "open"), ("value", "1"));
-        await admin.ActAsync("move-group", ("id", "both"), ("offsets", $"open:0:0\n{LoginNode.Topic}:0:0"));
+        await CommitAsync("both", "open", LoginNode.Topic);
         (string, string)[] topic = [("user", "eve"), ("operation", "describe"), ("resource", "topic:open")],
             group = [("user", "eve"), ("operation", "describe"), ("resource", "group:both")];
         await admin.ActAsync("add-permission", topic);
@@ -224,7 +226,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     {
         using var admin = new Browser(node.Url, "admin");
         await admin.LogInAsync(LoginNode.Password);
-        await admin.ActAsync("move-group", ("id", "closed"), ("offsets", $"{LoginNode.Topic}:0:0"));
+        await CommitAsync("closed", LoginNode.Topic);
         (string, string)[] permission = [("user", "eve"), ("operation", "describe"), ("resource", "cluster")];
         await admin.ActAsync("add-permission", permission);
         try
@@ -246,7 +248,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         await admin.LogInAsync(LoginNode.Password);
         await admin.ActAsync("create-topic", ("name", "readable"), ("partitions", "1"));
         await admin.ActAsync("write-record", ("topic", "readable"), ("value", "1"));
-        await admin.ActAsync("move-group", ("id", "partly"), ("offsets", $"readable:0:0\n{LoginNode.Topic}:0:0"));
+        await CommitAsync("partly", "readable", LoginNode.Topic);
         (string, string)[][] permissions =
         [
             [("user", "eve"), ("operation", "read"), ("resource", "topic:readable")],
@@ -469,7 +471,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
     public async Task Records_over_HTTP_are_written_as_their_sender(string? user, string password, HttpStatusCode status, string expected)
     {
         const string Topic = "sent";
-        await node.Client.Admin.Topics.CreateAsync([new Client.Admin.NewTopic(Topic, 1)]);
+        await node.Client.Admin.Topics.CreateAsync([new NewTopic(Topic, 1)]);
         using var program = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{node.Url}topics/{Topic}")
         {
@@ -544,12 +546,14 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.ActAsync("delete-user", ("user", "carol"))).Status);
         Assert.DoesNotContain(
             "carol",
-            (await admin.ActAsync("delete-user", ("user", "carol"), ("confirmed", "carol"))).Page,
-            StringComparison.Ordinal
+            PageText.Names((await admin.ActAsync("delete-user", ("user", "carol"), ("confirmed", "carol"))).Page)
         );
         Assert.DoesNotContain("carol", await admin.PageAsync("quotas"), StringComparison.Ordinal);
         Assert.Contains("href=\"records?topic=audit\"", await admin.PageAsync("users"), StringComparison.Ordinal);
     }
+
+    private async Task CommitAsync(string group, params string[] topics) =>
+        await node.Client.Admin.Groups.AlterOffsetsAsync(group, [.. topics.Select(static topic => new CommittedOffset(new(topic, 0), 0))]);
 
     private static string QueryOf(string path)
     {

@@ -48,11 +48,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             await DoneAsync("set-topic", ("topic", topic), ("setting", "retention.ms")),
             StringComparison.Ordinal
         );
-        Assert.Contains(
-            "name=\"partitions\" required inputmode=\"numeric\" size=\"6\" value=\"5\"",
-            await DoneAsync("add-partitions", ("topic", topic), ("partitions", "5")),
-            StringComparison.Ordinal
-        );
+        Assert.Equal("5", PageText.ValueOf(await DoneAsync("add-partitions", ("topic", topic), ("partitions", "5")), "partitions"));
         foreach (
             (string action, string name, string value) in new[]
             {
@@ -69,7 +65,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             Assert.Contains("This was not done", refused, StringComparison.Ordinal);
         }
 
-        Assert.DoesNotContain(topic, await DoneAsync("delete-topic", ("topic", topic), ("confirmed", topic)), StringComparison.Ordinal);
+        Assert.DoesNotContain(topic, PageText.Names(await DoneAsync("delete-topic", ("topic", topic), ("confirmed", topic))));
     }
 
     [Theory]
@@ -97,7 +93,12 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         string topic = MoldauCli.NewName("read");
         await DoneAsync("create-topic", ("name", topic), ("partitions", "1"));
         await DoneAsync("write-record", ("topic", topic), ("value", "unread"));
-        await DoneAsync("move-group", ("id", MoldauCli.NewName("behind")), ("offsets", $"{topic}:0:0"));
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await client.Admin.Groups.AlterOffsetsAsync(
+            MoldauCli.NewName("behind"),
+            [new(new(topic, 0), 0)],
+            TestContext.Current.CancellationToken
+        );
         (string, string)[] fields =
         [
             ("topic", topic),
@@ -125,7 +126,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     {
         (HttpStatusCode status, string page) = await browser.ActAsync("add-partitions", ("topic", "no-such-topic"), ("partitions", "2"));
         Assert.Equal(HttpStatusCode.NotFound, status);
-        Assert.Contains("no-such-topic: no such topic or partition", page, StringComparison.Ordinal);
+        Assert.Contains("There is no topic 'no-such-topic'", PageText.Of(page), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,7 +144,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         );
         Assert.Contains("<p class=\"bad\">It could not be handled: no stock</p>", page, StringComparison.Ordinal);
         Assert.Contains("<h2>Redrive</h2>", page, StringComparison.Ordinal);
-        Assert.Contains($"name=\"target\" required value=\"{topic}\"", page, StringComparison.Ordinal);
+        Assert.Equal(topic, PageText.ValueOf(page, "target"));
         string copy = await DoneAsync("copy-record", ("topic", letters), ("partition", "0"), ("offset", "0"), ("target", topic));
         Assert.Contains("<dt>origin</dt>", copy, StringComparison.Ordinal);
         Assert.DoesNotContain("no stock", copy, StringComparison.Ordinal);
@@ -198,11 +199,11 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         (await cli.RunWithInputAsync("1\n2\n3\n", "produce", topic)).Succeeded();
         (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--exit-at-end")).Succeeded();
         string preview = await browser.PageAsync($"offsets?id={group}&to=1");
-        Assert.Contains($"value=\"{topic}:0:1\"", preview, StringComparison.Ordinal);
+        Assert.Contains($"value=\"{topic}:0:1:3\"", preview, StringComparison.Ordinal);
         Assert.Contains(">3</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
-        Assert.Contains(">2</td>", await DoneAsync("move-group", ("id", group), ("offsets", $"{topic}:0:1")), StringComparison.Ordinal);
+        Assert.Contains(">2</td>", await DoneAsync("move-group", ("id", group), ("offsets", $"{topic}:0:1:3")), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.BadRequest, (await browser.OpenAsync($"offsets?id={group}&to=9")).Status);
-        Assert.DoesNotContain(group, await DoneAsync("delete-group", ("id", group), ("confirmed", group)), StringComparison.Ordinal);
+        Assert.DoesNotContain(group, PageText.Names(await DoneAsync("delete-group", ("id", group), ("confirmed", group))));
     }
 
     [Fact]
@@ -220,7 +221,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         while ((await consumer.PollAsync(TimeSpan.FromSeconds(1), deadline.Token)).Count == 0)
             deadline.Token.ThrowIfCancellationRequested();
         Assert.Contains($">{topic}: 0, 1</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
-        (HttpStatusCode status, string page) = await browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0"));
+        (HttpStatusCode status, string page) = await browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0:0"));
         Assert.Equal(HttpStatusCode.Conflict, status);
         Assert.Contains("has members", page, StringComparison.Ordinal);
     }

@@ -143,7 +143,6 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("0")]
     [InlineData("beginning")]
     [InlineData("-1h")]
     public async Task A_start_without_older_records_names_the_other_order(string from)

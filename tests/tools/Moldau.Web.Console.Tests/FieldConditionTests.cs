@@ -1,5 +1,6 @@
 using System.Text;
-using Moldau.Web.Records;
+using Moldau.Operations;
+using Moldau.Operations.Records;
 
 namespace Moldau.Web.Tests;
 
@@ -63,6 +64,52 @@ public sealed class FieldConditionTests
     [InlineData("items[-1]")]
     [InlineData("items[99999999999]")]
     [InlineData("= 1")]
-    public void An_invalid_condition_is_refused(string conditions) =>
-        Assert.Equal(400, Assert.Throws<PageException>(() => FieldCondition.Parse(conditions)).Status);
+    public void An_invalid_condition_is_refused(string conditions) => Assert.Throws<UsageException>(() => FieldCondition.Parse(conditions));
+
+    [Theory]
+    [InlineData("zip = 01234", "\"01234\"", true)]
+    [InlineData("zip = 01234", "\"1234\"", false)]
+    [InlineData("zip = 01234", "1234", false)]
+    [InlineData("zip = 1234", "\"01234\"", false)]
+    [InlineData("zip != 1234", "\"01234\"", true)]
+    [InlineData("zip = +420123", "\"420123\"", false)]
+    [InlineData("zip = 1.10", "\"1.1\"", false)]
+    [InlineData("zip = 1.10", "1.1", true)]
+    [InlineData("zip = 1e3", "\"1000\"", false)]
+    [InlineData("zip >= 01234", "1234", true)]
+    public void A_code_equals_only_its_own_digits(string condition, string field, bool isMet) =>
+        Assert.Equal(isMet, FieldCondition.Parse(condition)[0].IsMetBy(Encoding.UTF8.GetBytes($"{{\"zip\":{field}}}")));
+
+    [Theory]
+    [InlineData(
+        "customer.name = Salt and Pepper",
+        "customer.name = the text \"Salt\", and Pepper exists",
+        "customer.name = \"Salt and Pepper\""
+    )]
+    [InlineData("paid = True", "paid = the text \"True\"", "write paid = true.")]
+    [InlineData("note.id = \"1\"", "note.id = the text \"1\"", "is a number in some records. To compare with that, write note.id = 1.")]
+    [InlineData("coupon == NULL", "coupon = the text \"NULL\"", "write coupon = null.")]
+    [InlineData("count = 42.0", "count = the number 42.0", "a text with other digits for 42.0")]
+    [InlineData("key.id = 1 and value.key = OWN", "key.id = the number 1, and value.key = the text \"OWN\"", "only in case")]
+    [InlineData("items ~ new", "items contains \"new\"", "is an object or array")]
+    [InlineData("Total > 1", "Total > the number 1", "has the field Total")]
+    public void A_filter_that_finds_nothing_says_what_it_has_understood_and_met(string conditions, string understood, string hint)
+    {
+        var filter = new FieldFilter(conditions);
+
+        Assert.False(filter.Matches(default, Encoding.UTF8.GetBytes(Order)));
+
+        Assert.Equal(understood, filter.Understood);
+        Assert.Contains(filter.Hints(), each => each.Contains(hint, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_filter_that_fits_its_fields_has_no_hints()
+    {
+        var filter = new FieldFilter("paid = true and total > 1 and customer.city ~ plz and coupon = null and at < 2027");
+
+        filter.Matches(default, Encoding.UTF8.GetBytes(Order.Replace("\"2026-01-31T09:55\"", "2026", StringComparison.Ordinal)));
+
+        Assert.Empty(filter.Hints());
+    }
 }

@@ -102,8 +102,8 @@ public sealed class GlanceTests
         foreach (string address in new[] { "topics", $"topic?name={Topic}", "group?id=moldau-fans", "broker?id=1", "users", "quotas" })
         {
             string page = await cluster.Browser.PageAsync(address);
-            Assert.Matches("</h1><div class=\"actions\">.*?<button[^>]* popovertarget", page);
-            Assert.Equal(Regex.Count(page, "method=\"post\""), Regex.Count(page, "aria-label=\"Close\"></button><form method=\"post\""));
+            Assert.Matches("</h1><div class=\"actions\">.*?<button[^>]* commandfor", page);
+            Assert.Equal(Regex.Count(page, "method=\"post\""), Regex.Count(page, "<dialog[^>]*><h2>[^<]*</h2><form method=\"post\""));
         }
 
         Assert.Contains("No broker that answers keeps a backup", await cluster.Browser.PageAsync("backup"), StringComparison.Ordinal);

@@ -47,6 +47,31 @@ public sealed class MarkupTests
             Regex.Replace(Regex.Match(markup, pattern, RegexOptions.Singleline).Value, @"(<[^>]*>|\s)+", " ").Trim();
     }
 
+    [Fact]
+    public void The_markup_of_JSON_allocates_in_proportion_to_its_size()
+    {
+        byte[] json = Encoding.UTF8.GetBytes($"[{string.Join(',', Enumerable.Repeat("""{"a":1}""", 7500))}]");
+        long before = GC.GetAllocatedBytesForCurrentThread();
+
+        string markup = Write(html => JsonMarkup.WriteFoldable(html, RecordText.Indent(json).Text));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 40L * markup.Length);
+    }
+
+    [Theory]
+    [InlineData("shipping", "shipping")]
+    [InlineData("two words", "two words")]
+    [InlineData(" shipping ", "␣shipping␣")]
+    [InlineData("two  words", "two ␣words")]
+    [InlineData("a\tb\u00A0c\u200B", "a␉b\\u00A0c\\u200B")]
+    public void A_name_shows_what_a_browser_would_hide(string name, string shown) => Assert.Equal(shown, Names.Shown(name));
+
+    [Theory]
+    [InlineData("topic 'a': INVALID_PARTITIONS (too few)", "topic 'a': invalid number of partitions (too few)")]
+    [InlineData("a-0: NOT_ENOUGH_REPLICAS.", "a-0: not enough replicas.")]
+    [InlineData("topic 'INVALID_CONFIG': MY_OWN_WORD", "topic 'INVALID_CONFIG': MY_OWN_WORD")]
+    public void An_error_code_becomes_words(string message, string words) => Assert.Equal(words, ErrorWords.In(message));
+
     private static Sample At(int seconds, double value) => new(Noon.AddSeconds(seconds).ToUnixTimeMilliseconds(), value);
 
     private static string Write(Action<Html> write)

@@ -103,7 +103,7 @@ public sealed partial class RecordScanTests
 
         await CheckAsync("", left.OrderDescending());
         await CheckAsync("&order=oldest", left);
-        await CheckAsync("&from=200", left.Where(static offset => offset < 200).OrderDescending());
+        await CheckAsync("&from=200", left.Where(static offset => offset <= 200).OrderDescending());
         await CheckAsync("&from=200&order=oldest", left.Where(static offset => offset >= 200));
         await CheckAsync("&q=order-39&order=oldest", [39, 390, 393, 396, 398, 399]);
         await CheckAsync("&q=order-200", []);

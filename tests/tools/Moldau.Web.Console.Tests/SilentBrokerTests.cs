@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
@@ -83,6 +84,28 @@ public sealed class SilentBrokerTests
         }
 
         cluster.Kafka.Resume(silent);
+    }
+
+    [Fact]
+    public async Task With_two_of_three_brokers_down_pages_neither_blame_the_third_nor_say_that_there_is_nothing()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
+            new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
+        await cluster.CreateAsync("orders", [1, 2, 3], [2, 3, 1]);
+        await cluster.Browser.PageAsync("topic?name=orders");
+        cluster.Kafka.Kill(2);
+        cluster.Kafka.Kill(3);
+
+        await cluster.Browser.UntilAsync("groups", "No group was found, but the list is incomplete");
+        await cluster.Browser.UntilAsync("transactions", "No transactional id was found, but the list is incomplete");
+        foreach (string address in (string[])["", "group?id=billing", "topic?name=orders", "records?topic=orders", "users"])
+        {
+            // On a busy machine, broker 1 can be too late for a page.
+            await cluster.Browser.UntilAsync(address, static page =>
+                !Regex.IsMatch(PageText.Of(page), @"[Bb]roker 1 at \S+ does not answer|\(broker 1")
+            );
+        }
     }
 
     [Fact]

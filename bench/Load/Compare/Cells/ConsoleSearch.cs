@@ -79,7 +79,7 @@ internal sealed partial class ConsoleSearch(HttpClient browser, TestTopic topic,
                 (records, elapsed) = (reached, elapsedBefore + Stopwatch.GetElapsedTime(began));
         }
 
-        if (!page.Contains("No record was found.", StringComparison.Ordinal))
+        if (!page.Contains("No record was found", StringComparison.Ordinal))
             throw new ReplayException("the search has failed, or found a text that is not in the topic");
     }
 

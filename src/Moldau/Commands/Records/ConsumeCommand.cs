@@ -79,6 +79,7 @@ internal static class ConsumeCommand
             RecordFilter.Key,
             RecordFilter.Header,
             RecordFilter.Grep,
+            RecordFilter.Where,
             RecordFormat.Option,
             RecordDecoding.Option,
             RecordFormat.KeySeparator,
@@ -113,11 +114,13 @@ internal static class ConsumeCommand
             from = FromOf(session, to);
         string? group = parsed.GetValue(Group) ?? session.Properties.GetText("group.id");
         Check(parsed, group, from);
-        foreach (string warning in FindIdlePositions(session, group, from, to))
-            Terminal.Warning(warning);
         RecordSelection selection = RecordSelection.Of(session);
         ReadingLimit limit = LimitOf(session);
         ConsumedTopics topics = await ConsumedTopics.FindAsync(session);
+        from = await OrTimestampAsync(session, "--from", from, topics);
+        to = await OrTimestampAsync(session, "--to", to, topics);
+        foreach (string warning in FindIdlePositions(session, group, from, to))
+            Terminal.Warning(warning);
         if (from?.Offset is { } offset)
             await topics.CheckStartAsync(session, "--from", offset);
         ConsumerOptions options = OptionsOf(session, group, from);
@@ -139,6 +142,21 @@ internal static class ConsumeCommand
         await (from ?? new OffsetArgument(null, OffsetSpec.Latest)).SeekAsync(session, consumer, topics.Partitions);
         var last = new LastRecords(session, consumer, options.IsolationLevel, selection);
         return await run.RunAsync(parsed.GetValue(Last) is { } count ? await last.ReadAsync(count, ends!) : [], ends, exitsAtEnd);
+    }
+
+    private static async Task<OffsetArgument?> OrTimestampAsync(
+        Session session,
+        string option,
+        OffsetArgument? given,
+        ConsumedTopics topics
+    )
+    {
+        if (given is not { Offset: { } number } position)
+            return given;
+        position = await position.OrTimestampAsync(session, topics.Partitions);
+        if (position.Time is { } time)
+            session.Check.Note($"{option} {number}: the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC");
+        return position;
     }
 
     // Returns a warning for each position that is ignored, or that selects no record.
@@ -188,7 +206,7 @@ internal static class ConsumeCommand
 
         // A record that is not printed would either be lost for the group or delivered again and again.
         if (RecordFilter.Of(session.Parsed) is not null)
-            throw new UsageException("--key, --header and --grep cannot be used with --share-group");
+            throw new UsageException("--where, --key, --header and --grep cannot be used with --share-group");
 
         ConsumedTopics topics = await ConsumedTopics.FindAsync(session);
         ShareConsumerOptions options = session.Properties.ApplyTo(new ShareConsumerOptions { GroupId = group }) with

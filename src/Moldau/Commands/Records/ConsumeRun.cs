@@ -51,6 +51,7 @@ internal sealed class ConsumeRun(
 
         if (committer is not null)
             await committer.CommitLastAsync();
+        selection.WarnOfMisses();
         // A reader that has left, such as head, has got what it wanted.
         if (limit.IsReached || !StandardOutput.IsOpen)
             return selection.HasFailed ? ExitCode.Failure : ExitCode.Success;

@@ -27,36 +27,51 @@ internal sealed class RecordFilter
         HelpName = "REGEX",
     };
 
+    public static readonly Option<string?> Where = new("--where")
+    {
+        Description = $"Only records whose JSON meets conditions, such as '{FieldCondition.Example}'.",
+        HelpName = "TEXT",
+    };
+
     private readonly byte[][] keys;
     private readonly (byte[] Name, byte[]? Value)[] headers;
     private readonly Regex? value;
 
-    private RecordFilter(byte[][] keys, (byte[] Name, byte[]? Value)[] headers, Regex? value)
+    private RecordFilter(byte[][] keys, (byte[] Name, byte[]? Value)[] headers, Regex? value, FieldFilter fields)
     {
+        Fields = fields;
         this.keys = keys;
         this.headers = headers;
         this.value = value;
     }
 
+    /// <summary>Gets the conditions on JSON fields.</summary>
+    public FieldFilter Fields { get; }
+
     /// <summary>Returns the filter that the options of a command describe; null if all records are selected.</summary>
-    /// <exception cref="UsageException">The regular expression is invalid.</exception>
+    /// <exception cref="UsageException">The regular expression or a condition is invalid.</exception>
     public static RecordFilter? Of(ParseResult parsed)
     {
         string[] keys = parsed.GetValue(Key)!,
             headers = parsed.GetValue(Header)!;
         string? value = parsed.GetValue(Grep);
-        return keys.Length + headers.Length == 0 && value is null
+        FieldFilter fields = ParseConditions(parsed.GetValue(Where) ?? "");
+        return keys.Length + headers.Length == 0 && value is null && fields.TakesAll
             ? null
             : new RecordFilter(
                 [.. keys.Select(Encoding.UTF8.GetBytes)],
                 [.. headers.Select(ParseHeader)],
-                value is null ? null : Parse(value)
+                value is null ? null : Parse(value),
+                fields
             );
     }
 
     /// <summary>Returns whether a record is selected.</summary>
     public bool Matches(in PrintedRecord record) =>
-        (keys.Length == 0 || HasKey(record.Key)) && HasHeaders(record.Headers) && (value is null || MatchesValue(record.Value));
+        (keys.Length == 0 || HasKey(record.Key))
+        && HasHeaders(record.Headers)
+        && (value is null || MatchesValue(record.Value))
+        && Fields.Matches(record.Key, record.Value);
 
     private bool HasKey(NullableBytes key)
     {
@@ -101,6 +116,18 @@ internal sealed class RecordFilter
         return equals < 0
             ? (Encoding.UTF8.GetBytes(text), null)
             : (Encoding.UTF8.GetBytes(text[..equals]), Encoding.UTF8.GetBytes(text[(equals + 1)..]));
+    }
+
+    private static FieldFilter ParseConditions(string text)
+    {
+        try
+        {
+            return new FieldFilter(text.Trim());
+        }
+        catch (UsageException e)
+        {
+            throw new UsageException($"--where: {e.Message}");
+        }
     }
 
     private static Regex Parse(string text)

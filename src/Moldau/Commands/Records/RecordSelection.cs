@@ -1,5 +1,6 @@
 using Moldau.Client.Consuming;
 using Moldau.Operations.Records;
+using Moldau.Output;
 
 namespace Moldau.Commands.Records;
 
@@ -11,8 +12,21 @@ internal sealed class RecordSelection(RecordFilter? filter, RecordDecoding? deco
     /// <summary>Gets whether a record could not be decoded.</summary>
     public bool HasFailed => decoding?.HasFailed == true;
 
-    /// <summary>Returns the selection that the options of a command describe.</summary>
-    public static RecordSelection Of(Session session) => new(RecordFilter.Of(session.Parsed), RecordDecoding.Of(session));
+    /// <summary>Returns the selection that the options of a command describe, and prints how it has understood their conditions.</summary>
+    public static RecordSelection Of(Session session)
+    {
+        RecordFilter? filter = RecordFilter.Of(session.Parsed);
+        if (filter is { Fields.TakesAll: false })
+            session.Check.Note($"--where: {filter.Fields.Understood}");
+        return new(filter, RecordDecoding.Of(session));
+    }
+
+    /// <summary>Warns of the fields that the records have lacked, or have had in another type than their conditions.</summary>
+    public void WarnOfMisses()
+    {
+        foreach (string hint in filter?.Fields.Hints() ?? [])
+            Terminal.Warning(hint);
+    }
 
     /// <summary>To call when records have arrived.</summary>
     public void OnFetched() => decoding?.OnFetched();

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations;
+using Moldau.Operations.Permissions;
 
 namespace Moldau.Commands.Security;
 
@@ -50,7 +51,7 @@ internal static class QuotaEntityArguments
             if (given is not null && isDefault)
                 throw new UsageException($"{name.Name} and {common.Name} exclude each other");
             if (given is not null || isDefault)
-                parts.Add(new QuotaEntityPart(type, given));
+                parts.Add(QuotaText.PartOf(type, given));
         }
 
         if (parts.Count == 0)

@@ -12,7 +12,7 @@ internal static class QuotaSetCommand
     private static readonly Argument<string[]> Values = new("QUOTA=LIMIT")
     {
         Description =
-            "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, or for IP addresses connection_creation_rate. Bytes may have a unit, as 10M.",
+            "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, or for IP addresses connection_creation_rate. Bytes may have a unit, as 10M; none removes the quota.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -35,8 +35,8 @@ internal static class QuotaSetCommand
         IReadOnlyList<QuotaEntityPart> entity = QuotaEntityArguments.Of(session.Parsed);
         Dictionary<string, double?> changes = KeyValueParser
             .ParseAll("set", session.Parsed.GetValue(Values)!)
-            .ToDictionary(static pair => pair.Key, static pair => (double?)QuotaText.Limit(pair.Key, pair.Value));
-        await QuotaCheck.RunAsync(session.Check, entity, changes.Keys);
+            .ToDictionary(static pair => pair.Key, static pair => QuotaText.Limit(pair.Key, pair.Value));
+        await QuotaCheck.BeforeChangeAsync(session.Check, entity, changes);
         await session.Admin.Quotas.AlterAsync(entity, changes, DryRun.IsRequested(session), session.Cancellation);
         return ResultReport.Succeeded(
             session.Json,

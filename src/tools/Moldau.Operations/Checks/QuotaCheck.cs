@@ -8,11 +8,28 @@ namespace Moldau.Operations.Checks;
 /// <summary>Tells whom a quota is going to limit.</summary>
 internal static class QuotaCheck
 {
-    /// <summary>Names the clients that the quotas of an entity limit, and warns if these are nobody, or not those that may be meant.</summary>
-    public static Task RunAsync(ChangeCheck check, IReadOnlyList<QuotaEntityPart> entity, IEnumerable<string> keys) =>
-        RunAsync(check, entity, keys, isInFile: false);
+    /// <summary>Warns before quotas of an entity get other limits; null removes one.</summary>
+    public static async Task BeforeChangeAsync(
+        ChangeCheck check,
+        IReadOnlyList<QuotaEntityPart> entity,
+        IReadOnlyDictionary<string, double?> limits
+    )
+    {
+        ILookup<bool, string> isSet = limits.ToLookup(static each => each.Value is not null, static each => each.Key);
+        if (isSet.Contains(true))
+            await NameLimitedAsync(check, entity, isSet[true], isInFile: false);
+        if (!isSet.Contains(false))
+            return;
+        await check.RunAsync("whether the quota exists", async () =>
+        {
+            foreach (
+                string key in isSet[false].Except((await check.Cluster.Admin.Quotas.DescribeAsync(entity, check.Cluster.Cancellation)).Keys)
+            )
+                WarnOfAbsence(check, entity, key);
+        });
+    }
 
-    /// <summary>Does the same for a quota in a file. That of a user who is created with it cannot limit anybody yet.</summary>
+    /// <summary>Warns before a quota in a file is set. That of a user who is created with it cannot limit anybody yet.</summary>
     public static Task OfFileAsync(
         ChangeCheck check,
         IReadOnlyList<QuotaEntityPart> entity,
@@ -21,9 +38,15 @@ internal static class QuotaCheck
     ) =>
         entity is [{ Type: QuotaEntityType.User, Name: { } user }] && newUsers.Contains(user)
             ? Task.CompletedTask
-            : RunAsync(check, entity, keys, isInFile: true);
+            : NameLimitedAsync(check, entity, keys, isInFile: true);
 
-    private static async Task RunAsync(ChangeCheck check, IReadOnlyList<QuotaEntityPart> entity, IEnumerable<string> keys, bool isInFile)
+    // Warns if the quotas limit nobody, or not those that may be meant.
+    private static async Task NameLimitedAsync(
+        ChangeCheck check,
+        IReadOnlyList<QuotaEntityPart> entity,
+        IEnumerable<string> keys,
+        bool isInFile
+    )
     {
         ClientActivity[]? known = null;
         await check.RunAsync(LiveClients.Question, async () => known = await LiveClients.ReadAsync(check));

@@ -11,6 +11,8 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
     public const string Syntax =
         "beginning, end, an offset, a time such as 2026-01-31T12:00:00Z (UTC if no zone is given) or an age such as -1h30m";
 
+    private const long MillisecondsMin = 1_000_000_000_000;
+
     /// <summary>Gets the time that was given; null for other positions.</summary>
     public DateTimeOffset? Time { get; private init; }
 
@@ -45,6 +47,24 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
         Time is { } time && time > clock.GetUtcNow()
             ? $"{option}: {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC has not come yet, so partitions without later records are taken at their end. A time without a zone is UTC"
             : null;
+
+    /// <summary>
+    /// Returns the time that a number stands for, if it is a Unix timestamp and no partition has such an offset. Otherwise returns this
+    /// position.
+    /// </summary>
+    public async Task<OffsetArgument> OrTimestampAsync(IClusterAccess cluster, IEnumerable<TopicPartition> partitions)
+    {
+        if (Offset is not { } number || ToTime(number) is not { } time)
+            return this;
+        IReadOnlyList<ListedOffset> ends = await cluster.Admin.Partitions.ListOffsetsAsync(
+            partitions,
+            OffsetSpec.Latest,
+            cancellation: cluster.Cancellation
+        );
+        // A busy partition passes a billion records, so seconds count only if every partition has answered.
+        bool mayBeOffset = ends.Any(end => end.Offset >= number || (end.Error != ErrorCode.None && number < MillisecondsMin));
+        return mayBeOffset ? this : new OffsetArgument(null, OffsetSpec.At(time)) { Time = time };
+    }
 
     /// <summary>
     /// Seeks a consumer to this position in each partition. If the record at the offset was deleted, the consumer starts at the beginning
@@ -86,7 +106,7 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
         number switch
         {
             >= 1_000_000_000 and < 10_000_000_000 => DateTimeOffset.FromUnixTimeSeconds(number),
-            >= 1_000_000_000_000 and < 10_000_000_000_000 => DateTimeOffset.FromUnixTimeMilliseconds(number),
+            >= MillisecondsMin and < 10_000_000_000_000 => DateTimeOffset.FromUnixTimeMilliseconds(number),
             _ => null,
         };
 }

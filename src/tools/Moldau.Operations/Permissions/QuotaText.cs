@@ -7,13 +7,18 @@ namespace Moldau.Operations.Permissions;
 internal static class QuotaText
 {
     /// <summary>The text for the default of a type, as Kafka's tools show it.</summary>
-    private const string Default = "<default>";
+    public const string Default = "<default>";
 
     private const string ByteRate = "_byte_rate";
 
-    /// <summary>Parses the limit of a quota. Bytes may have a unit, as 10M.</summary>
-    public static double Limit(string key, string text)
+    /// <summary>Returns the part of an entity for a name as lists show it, which is <see cref="Default"/> for the default.</summary>
+    public static QuotaEntityPart PartOf(QuotaEntityType type, string? name) => new(type, name?.Trim() == Default ? null : name);
+
+    /// <summary>Parses the limit of a quota; null for <c>none</c>. Bytes may have a unit, as 10M.</summary>
+    public static double? Limit(string key, string text)
     {
+        if (text.Trim().Equals("none", StringComparison.OrdinalIgnoreCase))
+            return null;
         if (key.EndsWith(ByteRate, StringComparison.Ordinal) && ByteSize.TryParse(text, out long bytes))
             return bytes;
         return Numbers.TryParse(text, out double limit)
@@ -62,7 +67,7 @@ internal static class QuotaText
             _ => "IP address",
         };
 
-    // Null if the quota does not depend on the type.
-    private static string? NameIn(ClientQuota quota, QuotaEntityType type) =>
+    /// <summary>Returns the name that a quota has for a type; null if it does not depend on that type.</summary>
+    public static string? NameIn(ClientQuota quota, QuotaEntityType type) =>
         quota.Entity.FirstOrDefault(part => part.Type == type) is { } part ? part.Name ?? Default : null;
 }

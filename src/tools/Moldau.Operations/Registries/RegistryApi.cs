@@ -32,6 +32,20 @@ internal sealed class RegistryApi(SchemaRegistryOptions options) : IDisposable
     public Task<int[]> VersionsAsync(string subject, bool includeDeleted = false) =>
         GetAsync($"subjects/{Escape(subject)}/versions?deleted={Flag(includeDeleted)}", ReadNumbers);
 
+    /// <summary>Returns the versions of a subject that are not deleted; none if there is no such subject.</summary>
+    /// <exception cref="SchemaRegistryException">The registry does not answer.</exception>
+    public async Task<int[]> LiveVersionsAsync(string subject)
+    {
+        try
+        {
+            return await VersionsAsync(subject);
+        }
+        catch (SchemaRegistryException e) when (e.Status == 404)
+        {
+            return [];
+        }
+    }
+
     /// <summary>Returns a version, also a deleted one.</summary>
     /// <param name="subject">The subject.</param>
     /// <param name="version">The number, or <see cref="Latest"/>.</param>

@@ -1,55 +1,138 @@
+using System.Globalization;
 using System.Text;
 using Moldau.Client;
+using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
+using Moldau.Operations;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using Moldau.Security;
+using Moldau.Web.Forms;
+using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 using Moldau.Web.Records;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Actions;
 
 /// <summary>Writes records: new ones, and copies of others.</summary>
 internal static class RecordActions
 {
+    private const string StopsAtWarnings = "stop-at-warnings",
+        MaxBytes = "max.message.bytes";
+
+    // A browser sends a byte as up to three characters, and the end of a line as six.
+    private const int EncodedBytes = 6;
+
+    private static readonly ErrorCode[] RecordErrors = [ErrorCode.MessageTooLarge, ErrorCode.RecordListTooLarge, ErrorCode.InvalidRecord];
+
+    /// <summary>Gets the form for a new record. Its texts are encoded with the schemas of the topic, unless the form forbids it.</summary>
+    public static Form Produce { get; } =
+        new(
+            "write-record",
+            "Produce record",
+            "Produce",
+            ProduceAsync,
+            [
+                .. TopicActions.Subjects,
+                new("key", "Key") { Placeholder = "none" },
+                new("partition", "Partition") { Placeholder = "by key" },
+                new("value", "Value", FieldKind.Lines) { Rows = 5, Errors = RecordErrors },
+                new("headers", "Headers", FieldKind.Lines) { Placeholder = "name: value" },
+                new("value-subject", "Subject of the value") { Placeholder = "TOPIC-value" },
+                new("message", "Protobuf message") { Placeholder = "the first one" },
+                new("waived-rules", "Waived rules") { Placeholder = "of the data contract" },
+                new("empty", "No value: deletes the key in a compacted topic", FieldKind.Check),
+                new("plain", "As typed: without a schema", FieldKind.Check),
+                new("avro-encoding", "Avro's JSON encoding: a string for a decimal has one character for each byte", FieldKind.Check),
+                new(
+                    StopsAtWarnings,
+                    "Stop at warnings: a value that is truncated, seems to be in another unit, or violates its JSON Schema",
+                    FieldKind.Check
+                )
+                {
+                    Initial = "1",
+                },
+            ]
+        )
+        {
+            Section = "topics",
+            FurtherBytesAsync = FindLimitAsync,
+        };
+
     /// <summary>
-    /// Writes a record from the texts of a form. They are encoded with the schemas of the topic, unless the form forbids it.
+    /// Gets the form that writes a record once more, byte by byte. A dead letter that goes back to its topic is none any more: it loses
+    /// the headers that say why.
     /// </summary>
-    public static async Task<string> WriteAsync(PageRequest form)
+    public static Form Copy { get; } =
+        new(
+            "copy-record",
+            "Produce again",
+            "Produce",
+            CopyAsync,
+            Field.Subject("topic", "Topic"),
+            Field.Subject("partition", "Partition"),
+            Field.Subject("offset", "Offset"),
+            new("target", "To topic")
+            {
+                IsRequired = true,
+                IsWide = true,
+                Errors = RecordErrors,
+            }
+        )
+        {
+            Section = "records",
+        };
+
+    // Who may not see the limit of the topic gets the console's own.
+    private static async Task<long> FindLimitAsync(PageRequest page)
     {
-        RecordHeader[] headers =
+        if (page["topic"] is not { Length: > 0 } topic)
+            return 0;
+        IClusterAccess cluster = page.Cluster;
+        var configs = await Html.OrNullAsync(cluster.Admin.Configs.DescribeTopicsAsync([topic], [MaxBytes], cluster.Cancellation));
+        string? text = configs?.GetValueOrDefault(topic)?.FirstOrDefault(static each => each.Name == MaxBytes)?.Value;
+        return long.TryParse(text, CultureInfo.InvariantCulture, out long bytes)
+            ? Math.Min(bytes, Visitor.RecordBytesMax) * EncodedBytes
+            : Visitor.RecordBytesMax;
+    }
+
+    private static async Task<Outcome> ProduceAsync(FormRequest form)
+    {
+        RecordHeader[] headers = form.Parse("headers", ParseHeaders);
+        TopicMetadata topic = await form.FindTopicAsync();
+        int? partition = TopicActions.PartitionOf(form, topic);
+        bool isTombstone = form["empty"].Length > 0;
+        if (isTombstone && form["value"].Length > 0)
+            throw PageRequest.Mistake("value", "The record cannot have this value and 'No value'. Clear one of them.");
+        NullableBytes key = form.Exact("key") is { Length: > 0 } typed ? Encoding.UTF8.GetBytes(typed) : default(NullableBytes),
+            value = isTombstone ? default : (NullableBytes)Encoding.UTF8.GetBytes(form.Exact("value"));
+        if (form["plain"].Length == 0)
+            (key, value) = await EncodeAsync(form, topic.Name, key, value);
+        return await WriteAsync(form, new ProducerRecord(topic.Name, key, value) { Partition = partition, Headers = headers });
+    }
+
+    private static RecordHeader[] ParseHeaders(string text) =>
         [
-            .. form["headers"]
-                .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .. text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .Select(static line =>
                     line.IndexOf(':', StringComparison.Ordinal) is > 0 and var colon
                         ? new RecordHeader(line[..colon].Trim(), Encoding.UTF8.GetBytes(line[(colon + 1)..].Trim()))
-                        : throw new PageException(400, $"Headers: expected 'name: value' on each line, not '{line}'.")
+                        : throw new UsageException($"Expected 'name: value' on each line, not '{line}'.")
                 ),
         ];
-        string topic = form.Required("topic");
-        NullableBytes key = form.Exact("key") is { Length: > 0 } typed ? Encoding.UTF8.GetBytes(typed) : default(NullableBytes),
-            value = form["empty"].Length > 0 ? default : (NullableBytes)Encoding.UTF8.GetBytes(form.Exact("value"));
-        if (form["plain"].Length == 0)
-            (key, value) = await EncodeAsync(form, topic, key, value);
-        return await WriteAsync(form, new ProducerRecord(topic, key, value) { Partition = form.Number("partition"), Headers = headers });
-    }
 
-    /// <summary>
-    /// Writes a record once more, byte by byte. A dead letter that goes back to its topic is none any more: it loses the headers that say
-    /// why.
-    /// </summary>
-    public static async Task<string> CopyAsync(PageRequest form)
+    private static async Task<Outcome> CopyAsync(FormRequest form)
     {
         (ConsumedRecord record, _) = await RecordPage.FindAsync(form, form.Cluster);
         if (DeadLetter.RefusalOf(record) is { } refusal)
             throw new PageException(409, refusal);
-        string target = form.Required("target");
+        string target = (await form.FindTopicAsync("target")).Name;
         IEnumerable<RecordHeader> headers = record.Headers.ToArray();
         if (DeadLetter.Of(record)?.Topic == target)
             headers = headers.Where(static header => !DeadLetter.IsAbout(header));
@@ -80,12 +163,12 @@ internal static class RecordActions
         }
 
         if (chosen.Length > 0 && schemas[1] is null)
-            throw new PageException(404, $"There is no subject '{chosen}'.");
+            throw PageRequest.Mistake("value-subject", $"There is no subject '{chosen}'.", 404);
         CheckRules(form, subjects[0], key.HasValue ? schemas[0] : null);
         CheckRules(form, subjects[1], value.HasValue ? schemas[1] : null);
         string? message = form["message"] is { Length: > 0 } type ? type : null;
         AvroJsonStyle style = form["avro-encoding"].Length > 0 ? AvroJsonStyle.Avro : AvroJsonStyle.Readable;
-        Action<string>? warn = form[RecordForm.StopsAtWarnings].Length > 0 ? Stop : null;
+        Action<string>? warn = form[StopsAtWarnings].Length > 0 ? Stop : null;
         RecordEncoder? EncoderOf(RegisteredSchema? schema, string? type) =>
             schema is null ? null : new(schema, type) { Style = style, Warn = warn };
         return (
@@ -98,11 +181,17 @@ internal static class RecordActions
     {
         string[] waived = form["waived-rules"].Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (schema is not null && RecordEncoder.ObjectionTo(schema, subject, waived) is { } reason)
-            throw new PageException(400, $"Nothing was written: {reason}. To write the record without them, name them in 'Waived rules'.");
+            throw PageRequest.Mistake(
+                "waived-rules",
+                $"Nothing was written: {reason}. To write the record without them, name them in 'Waived rules'."
+            );
     }
 
     private static void Stop(string warning) =>
-        throw new PageException(400, $"Warning: {warning}. Nothing was written yet. To write the record, clear 'Stop at warnings'.");
+        throw PageRequest.Mistake(
+            StopsAtWarnings,
+            $"Warning: {warning}. Nothing was written yet. To write the record, clear 'Stop at warnings'."
+        );
 
     private static NullableBytes Encode(string part, string subject, RecordEncoder? encoder, NullableBytes text)
     {
@@ -112,13 +201,16 @@ internal static class RecordActions
         }
         catch (Exception e) when (e is SchemaDataException or SchemaException)
         {
-            throw new PageException(400, $"The {part} does not match the latest schema of {subject}: {e.Message}");
+            throw PageRequest.Mistake(part, $"The {part} does not match the latest schema of {subject}: {e.Message}");
         }
     }
 
-    private static async Task<string> WriteAsync(PageRequest form, ProducerRecord record)
+    private static async Task<Outcome> WriteAsync(FormRequest form, ProducerRecord record)
     {
         DeliveryReport written = await form.Producer.ProduceAsync(record, form.Cluster.Cancellation);
-        return $"record?topic={Uri.EscapeDataString(record.Topic)}&partition={written.Partition.Partition}&offset={written.Offset}";
+        return new Outcome(
+            $"record?topic={Uri.EscapeDataString(record.Topic)}&partition={written.Partition.Partition}&offset={written.Offset}",
+            $"The record is written to {written.Partition}, at offset {written.Offset}."
+        );
     }
 }

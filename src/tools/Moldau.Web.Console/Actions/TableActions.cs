@@ -1,4 +1,5 @@
 using Moldau.Tables;
+using Moldau.Web.Forms;
 
 namespace Moldau.Web.Actions;
 
@@ -7,29 +8,67 @@ namespace Moldau.Web.Actions;
 /// </summary>
 internal static class TableActions
 {
-    public static Task<string> PauseAsync(PageRequest form) =>
-        ChangeAsync(form, static (admin, name, stop) => admin.PauseAsync(name, stop));
+    public static Form Pause { get; } =
+        Of("pause-table", "Pause", "The worker stops writing the table. Its topic must keep the records until it is resumed.", PauseAsync);
 
-    /// <summary>Resumes a table. It never takes a destination from another cluster: only the command line does.</summary>
-    public static Task<string> ResumeAsync(PageRequest form) =>
-        ChangeAsync(form, static (admin, name, stop) => admin.ResumeAsync(name, stop));
+    /// <summary>Gets the form that resumes a table. It never takes a destination from another cluster: only the command line does.</summary>
+    public static Form Resume { get; } =
+        Of(
+            "resume-table",
+            "Resume",
+            "The worker continues where it has stopped, or at the start of a topic that was created again.",
+            ResumeAsync
+        );
 
-    /// <summary>Asks the worker to replay the error rows, and does not wait for it.</summary>
-    public static Task<string> RetryAsync(PageRequest form) =>
-        ChangeAsync(form, static (admin, name, stop) => admin.RetryAsync(name, stop));
+    public static Form Retry { get; } =
+        Of(
+            "retry-table",
+            "Retry error rows",
+            "The worker replays the error rows in the background. Those that fit by now become rows.",
+            RetryAsync
+        );
 
-    private static async Task<string> ChangeAsync(PageRequest form, Func<TableAdmin, string, CancellationToken, Task> change)
+    private static Form Of(string path, string title, string hint, Func<FormRequest, TableAdmin, string, Task<Outcome>> change)
     {
-        string name = form.Required("name");
-        try
-        {
-            await change(new TableAdmin(form.Cluster.Client) { User = form.User }, name, form.Cluster.Cancellation);
-        }
-        catch (TableException e)
-        {
-            throw new PageException(e.Failure == TableFailure.NotFound ? 404 : 409, e.Message);
-        }
+        return new(path, title, title, RunAsync, Field.Subject("name", "Table")) { Section = "tables", Hint = hint };
 
-        return $"table?name={Uri.EscapeDataString(name)}";
+        async Task<Outcome> RunAsync(FormRequest form)
+        {
+            try
+            {
+                return await change(form, new TableAdmin(form.Cluster.Client) { User = form.User }, form.Required("name"));
+            }
+            catch (TableException e)
+            {
+                throw new PageException(e.Failure == TableFailure.NotFound ? 404 : 409, e.Message);
+            }
+        }
     }
+
+    private static async Task<Outcome> PauseAsync(FormRequest form, TableAdmin admin, string name)
+    {
+        await admin.PauseAsync(name, form.Cluster.Cancellation);
+        return await form.ReadBackAsync(AddressOf(name), $"Table {name} is paused.", async () =>
+            (await admin.DescribeAsync(name, form.Cluster.Cancellation)).Definition.IsPaused
+        );
+    }
+
+    private static async Task<Outcome> ResumeAsync(FormRequest form, TableAdmin admin, string name)
+    {
+        TableProblem? problem = (await admin.DescribeAsync(name, form.Cluster.Cancellation)).Status.Problem;
+        await admin.ResumeAsync(name, form.Cluster.Cancellation);
+        if (problem?.Cause == TableFailure.Access)
+            form.Afterwards.Warn($"resuming does not end this pause of '{name}': {problem.Message.TrimEnd('.')}");
+        return await form.ReadBackAsync(AddressOf(name), $"Table {name} is resumed.", async () =>
+            !(await admin.DescribeAsync(name, form.Cluster.Cancellation)).Definition.IsPaused
+        );
+    }
+
+    private static async Task<Outcome> RetryAsync(FormRequest form, TableAdmin admin, string name)
+    {
+        await admin.RetryAsync(name, form.Cluster.Cancellation);
+        return new Outcome(AddressOf(name), $"The worker is asked to replay the error rows of {name}. Their number here shows the result.");
+    }
+
+    private static string AddressOf(string table) => $"table?name={Uri.EscapeDataString(table)}";
 }

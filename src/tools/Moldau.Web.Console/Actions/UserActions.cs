@@ -1,99 +1,105 @@
 using Moldau.Client.Admin;
+using Moldau.Operations;
 using Moldau.Operations.Checks;
+using Moldau.Operations.Formats;
 using Moldau.Operations.Permissions;
-using Moldau.Security;
+using Moldau.Protocol;
+using Moldau.Security.Sasl;
+using Moldau.Web.Forms;
+using Moldau.Web.Markup;
 
 namespace Moldau.Web.Actions;
 
-/// <summary>Changes users, what they may do, and how much.</summary>
+/// <summary>Adds and deletes SCRAM users, and changes their passwords.</summary>
 internal static class UserActions
 {
-    private const string Result = "users";
+    private const string Section = "users";
 
-    /// <summary>Adds a user, or changes the password of one.</summary>
-    public static async Task<string> AddAsync(PageRequest form)
+    private static readonly Field User = new("user", "User") { IsRequired = true, Errors = [ErrorCode.UnacceptableCredential] };
+
+    private static readonly Field Mechanism = new("mechanism", "Mechanism", FieldKind.Choice)
     {
-        string password = form.Exact("password");
-        if (password.Length == 0)
-            throw new PageException(400, "A user needs a password.");
-        string name = form.Required("user");
-        await form.CheckAsync(async check =>
+        Options =
+        [
+            ("", $"those of the user, or {SaslMechanisms.ScramSha512}"),
+            (SaslMechanisms.ScramSha512, SaslMechanisms.ScramSha512),
+            (SaslMechanisms.ScramSha256, SaslMechanisms.ScramSha256),
+        ],
+    };
+
+    public static Form Add { get; } =
+        new(
+            "add-user",
+            "Add user or set password",
+            "Save",
+            AddAsync,
+            User,
+            new("password", "Password", FieldKind.Password) { IsRequired = true },
+            Mechanism
+        )
         {
-            if ((await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation)).Any(each => each.User == name))
-                await LiveClients.WarnOfPasswordAsync(check, name);
-        });
-        await form.Cluster.Admin.ScramUsers.SetAsync(name, password, cancellation: form.Cluster.Cancellation);
-        return Result;
-    }
+            Section = Section,
+            Emphasis = Emphasis.Primary,
+            Hint = "A new password replaces that of each mechanism that the user has.",
+        };
 
-    /// <summary>Deletes a user with his permissions and quotas. The next user of this name would get them.</summary>
-    public static async Task<string> DeleteAsync(PageRequest form)
-    {
-        string name = form.Confirmed("user", "the name of the user", "delete it with its ACLs");
-        UserRemnants left = await UserRemnants.FindToDeleteAsync(form.Cluster, name);
-        await form.CheckAsync(check => LiveClients.WarnOfDeletedUsersAsync(check, [name]));
-        foreach (ScramUser user in await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation))
+    /// <summary>Gets the form that deletes a user with the ACLs and quotas, which the next user of this name would get.</summary>
+    public static Form Delete { get; } =
+        new(
+            "delete-user",
+            "Delete user",
+            "Delete the user with all ACLs and quotas",
+            DeleteAsync,
+            User,
+            Field.Confirmation("the name again")
+        )
         {
-            if (user.User == name)
-                await form.Cluster.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, form.Cluster.Cancellation);
-        }
+            Section = Section,
+            Emphasis = Emphasis.Danger,
+        };
 
-        await left.DeleteAsync(form.Cluster, isDryRun: false, static _ => { });
-        return Result;
-    }
-
-    public static async Task<string> AddPermissionAsync(PageRequest form)
+    private static async Task<Outcome> AddAsync(FormRequest form)
     {
-        AclEntry[] entries = [.. EntriesOf(form)];
-        // Checks can be skipped, but an invalid entry is always refused.
-        _ = AclArguments.Validate(entries, areLiteral: false);
-        await form.CheckAsync(check => AclCheck.BeforeAdditionAsync(check, entries, areLiteral: false));
-        await form.Cluster.Admin.Acls.CreateAsync(entries, form.Cluster.Cancellation);
-        return Result;
-    }
-
-    public static async Task<string> DeletePermissionAsync(PageRequest form)
-    {
-        AclEntry[] entries = [.. EntriesOf(form)];
-        await form.CheckAsync(check => AclCheck.BeforeDeletionAsync(check, () => Task.FromResult<IReadOnlyList<AclEntry>>(entries)));
-        foreach (AclEntry entry in entries)
-            await form.Cluster.Admin.Acls.DeleteAsync(AclText.Exactly(entry), form.Cluster.Cancellation);
-        return Result;
-    }
-
-    /// <summary>Sets a quota of a user, or removes it if there is no limit.</summary>
-    public static async Task<string> SetQuotaAsync(PageRequest form)
-    {
-        string quota = form.Required("quota"),
-            user = form["user"];
-        // Without a name it is that of all users who have none of their own.
-        QuotaEntityPart[] entity = [new(QuotaEntityType.User, user.Length == 0 ? null : user)];
-        double? limit = form["limit"] is { Length: > 0 } text ? QuotaText.Limit(quota, text) : null;
-        await form.CheckAsync(async check =>
-        {
-            if (limit is not null)
-                await QuotaCheck.RunAsync(check, entity, [quota]);
-            else if (!(await form.Cluster.Admin.Quotas.DescribeAsync(entity, form.Cluster.Cancellation)).ContainsKey(quota))
-                QuotaCheck.WarnOfAbsence(check, entity, quota);
-        });
-        await form.Cluster.Admin.Quotas.AlterAsync(
-            entity,
-            new Dictionary<string, double?>(StringComparer.Ordinal) { [quota] = limit },
-            cancellation: form.Cluster.Cancellation
+        string name = form.Required("user"),
+            password = form.Required("password");
+        string? mechanism = form.Chosen(Mechanism) is { Length: > 0 } chosen ? chosen : null;
+        IReadOnlyList<ScramUser> known = await ListAsync(form.Cluster);
+        await form.CheckAsync(check => UserCheck.BeforePasswordAsync(check, known, name));
+        ScramUser[] credentials = UserPassword.Plan(known, name, mechanism, iterations: null);
+        await UserPassword.SetAsync(form.Cluster, credentials, password);
+        string result = known.Any(each => each.User == name) ? "has a new password for" : "is added, with",
+            mechanisms = string.Join(" and ", credentials.Select(static each => each.Mechanism));
+        return await form.ReadBackAsync(Section, $"User {Names.Shown(name)} {result} {mechanisms}.", async () =>
+            !credentials.Except(await ListAsync(form.Cluster)).Any()
         );
-        return "quotas";
     }
 
-    private static IEnumerable<AclEntry> EntriesOf(PageRequest form)
+    private static async Task<Outcome> DeleteAsync(FormRequest form)
     {
-        (ResourceType type, string name, PatternType pattern) = AclArguments.Resource(form.Required("resource"));
-        return AclArguments
-            .OperationsOf(form.Required("operation"))
-            .Select(operation => new AclEntry(type, name, AclText.Principal(form.Required("user")), operation)
-            {
-                Pattern = pattern,
-                Host = form["host"] is { Length: > 0 } host ? host : "*",
-                Permission = form["permission"] == "deny" ? AclPermission.Deny : AclPermission.Allow,
-            });
+        IClusterAccess cluster = form.Cluster;
+        string name = form.Confirmed("user");
+        IReadOnlyList<ScramUser> known = await ListAsync(cluster);
+        ScramUser[] credentials = [.. known.Where(each => each.User == name)];
+        UserRemnants left = await UserRemnants.FindToDeleteAsync(cluster, name);
+        string advice = UserCheck.FindSimilar(known, name) is { } similar ? $". Is '{Names.Shown(similar)}' meant? Names are exact" : "";
+        if (credentials.Length == 0 && left.IsEmpty)
+            throw PageRequest.Mistake("user", $"There is no user '{Names.Shown(name)}'{advice}.", 404);
+        await form.CheckAsync(check =>
+        {
+            if (credentials.Length == 0)
+                check.Warn($"'{Names.Shown(name)}' is no SCRAM user, so only the ACLs and quotas of this name are deleted{advice}");
+            return UserCheck.BeforeDeletionAsync(check, known, credentials);
+        });
+        foreach (ScramUser user in credentials)
+            await cluster.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, cluster.Cancellation);
+        await left.DeleteAsync(cluster, isDryRun: false, static _ => { });
+        string deleted =
+            $"{Numbers.Of(credentials.Length, "credential")}, {Numbers.Of(left.Permissions.Count, "ACL")} and {Numbers.Of(left.Quotas.Count, "quota")}";
+        return await form.ReadBackAsync(Section, $"Deleted {deleted} of user {Names.Shown(name)}.", async () =>
+            (await ListAsync(cluster)).All(each => each.User != name) && (await UserRemnants.FindAsync(cluster, name)).IsEmpty
+        );
     }
+
+    private static Task<IReadOnlyList<ScramUser>> ListAsync(IClusterAccess cluster) =>
+        cluster.Admin.ScramUsers.ListAsync(cluster.Cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 
@@ -54,6 +55,9 @@ internal readonly record struct Cell(string Text, double? Number = null)
 
     /// <summary>Returns a cell with an amount.</summary>
     public static Cell Count(long? number) => new(Numbers.Of(number), number);
+
+    /// <summary>Returns a cell with a number that may have a fraction.</summary>
+    public static Cell Fraction(double number) => new(number.ToString("#,0.##", CultureInfo.InvariantCulture), number);
 
     /// <summary>Returns a cell with a number that names something, and so has no separators.</summary>
     public static Cell Id(long? number) => new(number is null ? None : $"{number}", number);

@@ -1,7 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Moldau.Client;
+using Moldau.Protocol;
+using Moldau.Web.Forms;
 
 namespace Moldau.Web.Markup;
 
@@ -28,16 +31,29 @@ internal sealed class Html
     /// <summary>Gets the secret that the reader's forms send.</summary>
     public string FormToken { get; init; } = "";
 
+    /// <summary>Gets a text that no other page has. Forms send it, so that a repetition can be told from a second, equal change.</summary>
+    public string PageId { get; init; } = "";
+
+    /// <summary>Gets the address of the page, to which its forms return.</summary>
+    public string Address { get; init; } = "./";
+
+    /// <summary>Gets what the form has done that has led to this page; null if none has.</summary>
+    public Outcome? Outcome { get; init; }
+
+    /// <summary>Gets or sets what is wrong with the form or search that the page shows; null if nothing is.</summary>
+    public Mistake? Mistake { get; set; }
+
+    /// <summary>Gets whether <see cref="Mistake"/> stands beside its field.</summary>
+    public bool HasShownMistake { get; private set; }
+
     /// <summary>Gets the number of characters.</summary>
     public int Length => text.Length;
 
     /// <summary>Appends markup with encoded values.</summary>
     public Html Write([InterpolatedStringHandlerArgument("")] ref Content content) => this;
 
-    /// <summary>Begins a form that changes something. It ends with <c>&lt;/form&gt;</c>.</summary>
-    /// <param name="action">The address that it is sent to.</param>
-    public void BeginForm(string action) =>
-        Write($"<form method=\"post\" action=\"{action}\"><input type=\"hidden\" name=\"token\" value=\"{FormToken}\">");
+    /// <summary>Returns the mistake in a field, to be written within its label; null if it has none.</summary>
+    public Mistake? MistakeIn(string field) => Mistake?.Field == field ? Mistake : null;
 
     /// <summary>
     /// Writes a part of a page. If the cluster refuses what it needs, the reader sees the reason in its place, and the other parts.
@@ -52,7 +68,9 @@ internal sealed class Html
         catch (KafkaException e)
         {
             text.Length = before;
-            Write($"<p class=\"hint\">This cannot be shown: {e.Message}</p>");
+            // The script reads the page again if the failure may pass.
+            var retry = new Flag("data-retry", e.IsRetriable || e.Code == ErrorCode.BrokerNotAvailable);
+            Write($"<p class=\"hint\"{retry}>This cannot be shown: {ErrorWords.In(e.Message)}</p>");
         }
     }
 
@@ -74,7 +92,7 @@ internal sealed class Html
     public void WriteGaps(IEnumerable<string> gaps)
     {
         foreach (string gap in gaps)
-            Write($"<p class=\"missing\">{gap}</p>");
+            Write($"<p class=\"missing\">{ErrorWords.In(gap)}</p>");
     }
 
     /// <summary>Appends a text in which backticks mark code.</summary>
@@ -144,9 +162,13 @@ internal sealed class Html
 
     /// <summary>The content of <see cref="Write"/>.</summary>
     [InterpolatedStringHandler]
-    internal readonly ref struct Content(int literalLength, int formattedCount, Html html)
+    internal readonly ref struct Content
     {
-        private readonly Html html = Reserve(html, literalLength + 16 * formattedCount);
+        private readonly Html html;
+
+        // The lengths go unused: StringBuilder.EnsureCapacity copies the last chunk, which makes a page quadratic in its tokens.
+        [SuppressMessage("Style", "IDE0060", Justification = "The compiler passes them.")]
+        public Content(int literalLength, int formattedCount, Html html) => this.html = html;
 
         /// <summary>Appends markup.</summary>
         public void AppendLiteral(string markup) => html.text.Append(markup);
@@ -167,10 +189,13 @@ internal sealed class Html
                 html.text.Append(' ').Append(flag.Name);
         }
 
-        private static Html Reserve(Html html, int length)
+        /// <summary>Appends a mistake, if there is one.</summary>
+        public void AppendFormatted(Mistake? mistake)
         {
-            html.text.EnsureCapacity(html.text.Length + length);
-            return html;
+            if (mistake is null)
+                return;
+            html.HasShownMistake = true;
+            html.Write($"<span class=\"problem\" role=\"alert\">{mistake.Message}</span>");
         }
     }
 }
@@ -179,3 +204,8 @@ internal sealed class Html
 /// <param name="Name">The name, which is a constant.</param>
 /// <param name="IsSet">Whether the element has the attribute.</param>
 internal readonly record struct Flag(string Name, bool IsSet);
+
+/// <summary>Represents why a form or a search was refused.</summary>
+/// <param name="Field">The field that is the cause; null if none is.</param>
+/// <param name="Message">The reason, in words.</param>
+internal sealed record Mistake(string? Field, string Message);

@@ -39,7 +39,7 @@ internal static class HtmlTable
         {
             "id" or "node" or "partition" or "leader" or "before" or "after" or "firstOffset" or "lastOffset" => new Cell(text, number),
             var name when name.StartsWith("bytes", StringComparison.Ordinal) => Cell.Bytes((long)number),
-            _ => new Cell(number.ToString("#,0.##", CultureInfo.InvariantCulture), number),
+            _ => Cell.Fraction(number),
         };
     }
 

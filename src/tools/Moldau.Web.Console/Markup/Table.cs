@@ -15,6 +15,9 @@ internal sealed class Table(params Column[] columns)
     // With more columns, a phone shows each row as a block.
     private const int NarrowColumnsMax = 3;
 
+    // A longer text wraps, so that it does not push the other columns out of the window. A time has 23 characters.
+    private const int UnwrappedLengthMax = 24;
+
     private readonly List<Cell[]> rows = [];
 
     /// <summary>Gets the number of rows.</summary>
@@ -91,14 +94,16 @@ internal sealed class Table(params Column[] columns)
 
     private static void WriteCell(Html html, Column column, Cell cell)
     {
-        string classes = $"{(cell.IsLong ? "long" : ClassOf(column))} {(cell.Text == Cell.None ? "none" : cell.ToneClass)}".TrimEnd();
+        bool wraps = cell.IsLong || (!column.IsNumber && cell.Content is null && cell.Text.Length > UnwrappedLengthMax);
+        string text = cell.IsLong ? cell.Text : Names.Shown(cell.Text),
+            classes = $"{(wraps ? "long" : ClassOf(column))} {(cell.Text == Cell.None ? "none" : cell.ToneClass)}".TrimEnd();
         html.Write($"<td class=\"{classes}\" data-title=\"{column.Title}\">");
         if (cell.Content is { } write)
             write(html);
         else if (cell.Link is { } link)
-            html.Write($"<a href=\"{link}\">{cell.Text}</a>");
+            html.Write($"<a href=\"{link}\">{text}</a>");
         else
-            html.Write($"{cell.Text}");
+            html.Write($"{text}");
         html.Write($"</td>");
     }
 

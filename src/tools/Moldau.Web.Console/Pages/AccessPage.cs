@@ -4,6 +4,8 @@ using Moldau.Operations;
 using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 using Moldau.Security;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -15,22 +17,22 @@ internal static class AccessPage
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         string user = page.Required("user"),
-            operation = page.Required("operation"),
-            resource = page.Required("resource");
+            operation = page.Required("operation").Trim(),
+            resource = page.Required("resource").TrimStart();
         // Most questions are about topics.
         if (!resource.Contains(':', StringComparison.Ordinal) && resource != "cluster")
             resource = $"topic:{resource}";
-        (ResourceType type, string name, PatternType pattern) = AclArguments.Resource(resource);
+        (ResourceType type, string name, PatternType pattern) = page.Parse("resource", _ => AclArguments.Resource(resource));
         if (pattern == PatternType.Prefixed || name == "*")
-            throw new PageException(400, "Ask for one resource, without '*'.");
-        if (AclArguments.OperationsOf(operation) is not [var single])
-            throw new PageException(400, "Ask for one operation.");
+            throw PageRequest.Mistake("resource", "Ask for one resource, without '*'.");
+        if (page.Parse("operation", AclArguments.OperationsOf) is not [var single])
+            throw PageRequest.Mistake("operation", "Ask for one operation.");
         Principal principal = Principal.Parse(AclText.Principal(user));
         bool isReader = html.Reader is { } reader && principal.Text == AclText.Principal(reader);
         AccessAnswer answer = isReader
             ? await OwnAccess.FindAsync(page.Cluster, principal, single, (type, name))
             : await AccessAnswer.FindAsync(page.Cluster, principal, single, (type, name));
-        PageFrame.Begin(html, $"May {user} {operation} {resource}?", "users");
+        PageFrame.Begin(html, $"May {Names.Shown(user)} {operation} {Names.Shown(resource)}?", "users");
         html.Write(
             $"<p class=\"health {(answer.IsAllowed ? "good" : "bad")}\">{(answer.IsAllowed ? "✓ Yes" : "✗ No")}: {answer.Reason}.</p>"
         );
@@ -47,6 +49,10 @@ internal static class AccessPage
         UsersPage.WriteQuestion(html, user, operation, resource);
         PageFrame.End(html);
     }
+
+    /// <summary>Writes the question as it was asked.</summary>
+    public static void WriteForm(Html html, PageRequest page) =>
+        UsersPage.WriteQuestion(html, page.Exact("user"), page.Exact("operation"), page.Exact("resource"));
 
     // A wrong name looks like a missing permission.
     private static async Task WriteDoubtsAsync(
@@ -80,7 +86,7 @@ internal static class AccessPage
     {
         html.Write($"<h2>Grant access</h2>");
         if ((await cluster.Admin.Acls.ClusterOperationsAsync(cluster.Cancellation)).Contains(AclOperation.Alter))
-            UsersPage.WriteNew(html, user, operation, resource);
+            FormMarkup.WriteDialog(html, AclActions.Add, new FormValues(("user", user), ("operation", operation), ("resource", resource)));
         else
             html.Write($"<p>An administrator can do that here, or with <code>moldau acl add {user} {operation} {resource}</code></p>");
     }

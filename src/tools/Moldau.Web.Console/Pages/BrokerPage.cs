@@ -5,6 +5,7 @@ using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
+using Moldau.Web.Actions;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -12,6 +13,8 @@ namespace Moldau.Web.Pages;
 /// <summary>Shows a broker with its log directories, its damage and its settings.</summary>
 internal static class BrokerPage
 {
+    private const int RefreshSeconds = 10;
+
     private static readonly (ConfigSource Source, string Title)[] Sources =
     [
         (ConfigSource.DynamicBroker, "Set at run time for this broker"),
@@ -44,7 +47,7 @@ internal static class BrokerPage
 
     private static void Begin(Html html, BrokerEndpoint broker, Action<ActionBar>? actions)
     {
-        PageFrame.Begin(html, $"Broker {broker.Id}", "brokers", actions: actions);
+        PageFrame.Begin(html, $"Broker {broker.Id}", "brokers", RefreshSeconds, actions);
         html.Write($"<dl><dt>Address</dt><dd>{broker.Host}:{broker.Port}</dd><dt>Rack</dt><dd>{broker.Rack ?? "none"}</dd></dl>");
     }
 
@@ -66,7 +69,7 @@ internal static class BrokerPage
         );
         Task<IReadOnlyList<LogDirDescription>> directories = cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation);
         IReadOnlyList<ConfigEntry> known = await Html.OrNullAsync(settings) ?? [];
-        Begin(html, broker, bar => bar.Form("Edit config", "set-broker", ("broker", $"{id}"), () => WriteFields(html, known)));
+        Begin(html, broker, bar => bar.Open(ConfigActions.SetOfBroker, ConfigActions.ValuesOf(known, ("broker", $"{id}"))));
         html.Write($"<h2>Log directories (JBOD)</h2>");
         await html.TryAsync(async () => BrokersPage.WriteDirectories(html, [new(id, await directories)]));
         IntegrityFigures.Write(html, await report);
@@ -76,24 +79,13 @@ internal static class BrokerPage
         await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
     }
 
-    private static void WriteFields(Html html, IReadOnlyList<ConfigEntry> settings)
-    {
-        SettingsList.WriteFields(html, settings);
-        html.Write(
-            $"""
-            <label>For <select name="scope"><option value="">this broker</option><option value="all">all brokers</option></select></label>
-            <button>Set</button>
-            """
-        );
-    }
-
     private static void WriteSettings(Html html, PageRequest page, int id, IReadOnlyList<ConfigEntry> settings)
     {
         var list = new NamedList(page, int.MaxValue);
+        ConfigEntry[] wanted = list.Select(settings, static each => each.Name);
         html.Write($"<form action=\"broker\"><input type=\"hidden\" name=\"id\" value=\"{id}\">");
         list.WriteField(html, "Name", "log.*");
         html.Write($"<button>Show</button></form>");
-        ConfigEntry[] wanted = list.Select(settings, static each => each.Name);
         foreach ((ConfigSource source, string title) in Sources.Where(kind => wanted.Any(each => each.Source == kind.Source)))
         {
             html.Write($"<h3>{title}</h3>");

@@ -59,7 +59,7 @@ internal static class FindingList
             SubjectKind.Transaction => "transactions?q=",
             SubjectKind.Client => "client?id=",
             SubjectKind.Table => "table?name=",
-            SubjectKind.Connector => "connectors?q=",
+            SubjectKind.Connector => "connector?name=",
             SubjectKind.Mirror => "mirror?name=",
             // A voter need not be a broker.
             SubjectKind.Broker when finding.Rule != RuleNames.VoterMissing => "broker?id=",

@@ -1,6 +1,8 @@
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Groups;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -10,6 +12,8 @@ internal static class GroupPage
 {
     private const int RefreshSeconds = 5,
         WarningsMax = 5;
+
+    private const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
 
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
@@ -22,9 +26,9 @@ internal static class GroupPage
         LagSum? total = hidesTopics ? LagSum.Of(null) : LagSum.Add(read.Select(static each => each.Total));
         if (partitions.Count == 0 && !hidesTopics && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
-        PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds, bar => WriteActions(html, bar, group));
+        PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds, bar => WriteActions(bar, group));
         WriteGaps(html, group, read, hidesTopics);
-        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Events</a></p>");
+        await WriteLinksAsync(html, cluster, group);
         Figure.Write(
             html,
             new Figure("State", GroupTable.StateOf(group.State)),
@@ -83,39 +87,37 @@ internal static class GroupPage
                     .Select(static topic => $"{topic.Key}: {string.Join(", ", topic.Select(static each => each.Partition).Order())}")
             );
 
-    private static void WriteActions(Html html, ActionBar bar, GroupDescription group)
+    private static void WriteActions(ActionBar bar, GroupDescription group)
     {
-        const string Reset = "Reset offsets",
-            Delete = "Delete group";
-        if (group.Members.Count > 0)
+        foreach (Form form in (Form[])[GroupActions.Reset, GroupActions.Delete])
         {
-            bar.Dialog(Reset, WriteRefusal);
-            bar.Dialog(Delete, WriteRefusal, Emphasis.Danger);
-            return;
+            if (group.Members.Count > 0)
+                bar.Refuse(form, "Stop the members to reset the group's offsets, or to delete it.");
+            else
+                bar.Open(form, ("id", group.Id));
+        }
+    }
+
+    private static async Task WriteLinksAsync(Html html, IClusterAccess cluster, GroupDescription group)
+    {
+        string id = Uri.EscapeDataString(group.Id);
+        html.Write($"<p class=\"links\"><a href=\"events?q={id}\">Events</a>");
+        if (group.Type == GroupPositions.ShareType)
+        {
+            var resource = new ConfigResource(ConfigResourceType.Group, group.Id);
+            IReadOnlyList<ConfigEntry>? configs = await Html.OrNullAsync(
+                cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation)
+            );
+            // Several groups can have one topic. The headers of a dead letter name its group.
+            if (configs?.FirstOrDefault(static each => each.Name == DeadLetterTopic)?.Value is { Length: > 0 } topic)
+                html.Write($"<a href=\"records?topic={Uri.EscapeDataString(topic)}&amp;q={id}\">Dead letters in {topic}</a>");
+            else
+                html.Write(
+                    $"<span class=\"hint\">{(configs is null ? "Its dead letter topic is unknown." : "It has no dead letter topic.")}</span>"
+                );
         }
 
-        bar.Dialog(Reset, () => html.Write(
-                $"""
-                <form action="offsets"><input type="hidden" name="id" value="{group.Id}">
-                <label>To <input name="to" required size="40" placeholder="beginning, end, an offset, -1h30m or a time"></label>
-                <label>Topic <input name="topic" placeholder="all"></label><button>Preview</button></form>
-                """
-            ));
-        bar.Form(
-            Delete,
-            "delete-group",
-            ("id", group.Id),
-            () =>
-                html.Write(
-                    $"""
-                    <label class="wide">Type {group.Id} to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete group and offsets</button>
-                    """
-                ),
-            Emphasis.Danger
-        );
-
-        void WriteRefusal() => html.Write($"<p>Stop the members to reset the group's offsets, or to delete it.</p>");
+        html.Write($"</p>");
     }
 
     private static Table TableOf(IReadOnlyList<GroupPartition> partitions)

@@ -49,10 +49,14 @@ internal sealed class GroupTable
     /// <summary>Gets the number of groups.</summary>
     public int Count => groups.Count;
 
+    /// <summary>Gets whether groups may be missing, because their coordinator does not answer.</summary>
+    public bool IsPartial { get; private init; }
+
     /// <summary>Reads the groups that a function selects.</summary>
     public static async Task<GroupTable> ReadAsync(IClusterAccess cluster, Func<IEnumerable<GroupListing>, GroupListing[]> select)
     {
         (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
+        bool isPartial = gaps.Count > 0;
         GroupListing[] selected = select(all);
         Task<Dictionary<string, IReadOnlyList<MemberDescription>?>> members = MembersAsync(cluster, selected);
         ConcurrentDictionary<string, ErrorCode> refused = [];
@@ -66,7 +70,10 @@ internal sealed class GroupTable
         ];
         if (partial.Length > 0)
             gaps.Add($"The lag is unknown without Describe on each topic of a group: {Cell.List(partial, NamedMax).Text}.");
-        return new GroupTable(selected, measured.FindAll(each => !refused.ContainsKey(each.Group)), await members, gaps);
+        return new GroupTable(selected, measured.FindAll(each => !refused.ContainsKey(each.Group)), await members, gaps)
+        {
+            IsPartial = isPartial,
+        };
     }
 
     /// <summary>Reads the groups that have offsets or members in a topic.</summary>
@@ -111,6 +118,9 @@ internal sealed class GroupTable
                 _ => Tone.Warning,
             },
         };
+
+    /// <summary>Returns the lag of a group in records.</summary>
+    public Cell LagOf(string group) => CellOf(LagTotals.Sum(lags[group]));
 
     /// <summary>Returns the rows, those that are furthest behind first.</summary>
     /// <param name="trends">The source of the lag over time; null for the table of one topic, which has neither that nor topics.</param>
@@ -161,7 +171,8 @@ internal sealed class GroupTable
     public void WriteOfTopic(Html html)
     {
         WriteGaps(html);
-        ToTable(null).Write(html, gaps.Count == 0 ? "No group has committed offsets in it." : "No group was found.");
+        ToTable(null)
+            .Write(html, gaps.Count == 0 ? "No group has committed offsets in it." : "No group was found, but the list is incomplete.");
         WriteWhyUnknown(html);
     }
 

@@ -50,7 +50,7 @@ internal static class GroupsPage
             state == States[0].Name
                 ? "There are no groups that you may see. A consumer with a group.id makes one."
                 : "There are no such groups that you may see.";
-        list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty);
+        list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty, groups.IsPartial);
         if (groups.Count > 0)
             html.Write($"<p class=\"hint\">Consumer lag is shown in records, and as the age of the oldest unread record.</p>");
         groups.WriteWhyUnknown(html);

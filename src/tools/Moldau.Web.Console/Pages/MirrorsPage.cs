@@ -2,11 +2,12 @@ using Moldau.Mirroring;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Mirrors;
 using Moldau.Protocol;
+using Moldau.Web.Actions;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Lists the mirrors, and shows one of them. Orders that cannot be undone are left to the command line.</summary>
+/// <summary>Lists the mirrors, and shows one of them.</summary>
 internal static class MirrorsPage
 {
     private const int PageSize = 100,
@@ -54,7 +55,7 @@ internal static class MirrorsPage
         MirrorStatus mirror = (await ListAsync(page)).FirstOrDefault(each => each.Definition.Name == name)
             ?? throw new PageException(404, $"There is no mirror '{name}'.");
         var lag = MirrorLag.Of(MirrorFacts.Copies(mirror));
-        PageFrame.Begin(html, $"Mirror {name}", "mirrors", RefreshSeconds, bar => WriteActions(html, bar, mirror));
+        PageFrame.Begin(html, $"Mirror {name}", "mirrors", RefreshSeconds, bar => WriteActions(bar, mirror));
         Figure.Write(
             html,
             new Figure("State", StateOf(MirrorFacts.StateOf(mirror))),
@@ -78,13 +79,6 @@ internal static class MirrorsPage
         PageFrame.End(html);
     }
 
-    /// <summary>Pauses or resumes the mirror of a form, and returns the address of its page.</summary>
-    public static async Task<string> SetPausedAsync(PageRequest form, bool isPaused)
-    {
-        await new MirrorAdmin(form.Cluster.Client).SetPausedAsync(form.Required("name"), isPaused, form.Cluster.Cancellation);
-        return AddressOf(form.Required("name"));
-    }
-
     /// <summary>Returns the address of the page of a mirror.</summary>
     public static string AddressOf(string mirror) => $"mirror?name={Uri.EscapeDataString(mirror)}";
 
@@ -101,16 +95,10 @@ internal static class MirrorsPage
         }
     }
 
-    private static void WriteActions(Html html, ActionBar bar, MirrorStatus mirror)
+    private static void WriteActions(ActionBar bar, MirrorStatus mirror)
     {
-        if (mirror.IsEnded)
-            return;
-        (string label, string action, string effect) = mirror.IsPaused
-            ? ("Resume", "resume-mirror", "The brokers continue where the copies end.")
-            : ("Pause", "pause-mirror", "Nothing is copied. The source must keep its records until the mirror is resumed.");
-        bar.Form(label, action, ("name", mirror.Definition.Name), () =>
-            html.Write($"<p class=\"hint\">{effect}</p><button>{label}</button>")
-        );
+        if (!mirror.IsEnded)
+            bar.Open(mirror.IsPaused ? MirrorActions.Resume : MirrorActions.Pause, ("name", mirror.Definition.Name));
     }
 
     private static Table RowsOf(MirrorStatus mirror)

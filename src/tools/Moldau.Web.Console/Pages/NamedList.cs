@@ -1,3 +1,4 @@
+using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Web.Markup;
 
@@ -10,6 +11,7 @@ namespace Moldau.Web.Pages;
 internal sealed class NamedList(PageRequest page, int pageSize)
 {
     private readonly int number = Math.Clamp(page.Number("page") ?? 1, 1, int.MaxValue / pageSize);
+    private Mistake? mistake;
 
     /// <summary>Gets the text for which the list is filtered; empty if it is not.</summary>
     public string Wanted => page["q"];
@@ -22,19 +24,29 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     // The items are in the order of their names, so that another order needs the values of all.
     private bool IsSorted => page[Table.Order].Length > 0;
 
-    /// <summary>Returns the items whose names are wanted.</summary>
-    public T[] Select<T>(IEnumerable<T> items, Func<T, string> nameOf) =>
-        Wanted.Length == 0 ? [.. items]
-        : NamePatterns.IsPattern(Wanted) ? [.. NamePatterns.Filter(items, nameOf, [Wanted])]
-        : [.. items.Where(item => nameOf(item).Contains(Wanted, StringComparison.OrdinalIgnoreCase))];
+    /// <summary>Returns the items whose names are wanted; none for an invalid pattern, which <see cref="WriteField"/> explains.</summary>
+    public T[] Select<T>(IEnumerable<T> items, Func<T, string> nameOf)
+    {
+        if (!NamePatterns.IsPattern(Wanted))
+            return [.. items.Where(item => nameOf(item).Contains(Wanted, StringComparison.OrdinalIgnoreCase))];
+        try
+        {
+            return [.. NamePatterns.Filter(items, nameOf, [Wanted])];
+        }
+        catch (UsageException e)
+        {
+            mistake = new Mistake("q", e.Message);
+            return [];
+        }
+    }
 
     /// <summary>Returns the items for which the table needs rows: those of the page, or all if it is sorted.</summary>
     public IEnumerable<T> Needed<T>(T[] items) => IsSorted ? items : items.Skip(Skipped).Take(pageSize);
 
-    /// <summary>Writes the field for a form.</summary>
+    /// <summary>Writes the field for a form, after <see cref="Select"/>.</summary>
     public void WriteField(Html html, string label, string example) =>
         html.Write(
-            $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\"></label>"
+            $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\">{mistake}</label>"
         );
 
     /// <summary>Writes the field for <see cref="ShowsInternal"/>.</summary>
@@ -52,11 +64,13 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     /// <param name="count">The number of all items.</param>
     /// <param name="name">What they are, in the singular.</param>
     /// <param name="empty">What to say if there are none, and none was filtered out.</param>
-    public void Write(Html html, Table table, int count, string name, string empty)
+    /// <param name="isPartial">Whether items are missing because their broker does not answer.</param>
+    public void Write(Html html, Table table, int count, string name, string empty, bool isPartial = false)
     {
+        string none = Wanted.Length > 0 || count > 0 ? $"There are no such {name}s." : empty;
         table.Write(
             html,
-            Wanted.Length > 0 || count > 0 ? $"There are no such {name}s." : empty,
+            isPartial ? $"No {name} was found, but the list is incomplete." : none,
             table.Count == count ? Skipped : 0,
             pageSize
         );

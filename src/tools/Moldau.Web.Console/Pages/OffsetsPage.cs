@@ -1,51 +1,68 @@
-using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
-using Moldau.Operations.Groups;
-using Moldau.Protocol;
 using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Shows where a group would read after a change, and asks whether to make it.</summary>
+/// <summary>Shows where a group would read after a reset, and asks whether to make it.</summary>
 internal static class OffsetsPage
 {
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        string group = page.Required("id"),
-            topic = page["topic"];
-        OffsetArgument position = OffsetArgument.Parse("To", page.Required("to"), page.Cluster.Time);
-        GroupPositions positions = await GroupPositions.OpenAsync(page.Cluster, group);
-        Dictionary<TopicPartition, long> before = (await (topic.Length == 0 ? positions.ReadAsync() : positions.ReadVisibleAsync()))
-            .Where(each => topic.Length == 0 || each.Partition.Topic == topic)
-            .ToDictionary(static each => each.Partition, static each => each.Offset);
-        if (before.Count == 0)
-            throw new PageException(404, $"Group '{group}' has no offsets{(topic.Length == 0 ? "" : $" for topic '{topic}'")}.");
-        List<CommittedOffset> found = await LogOffsets.OfAsync(page.Cluster, "To", before.Keys, position);
-        CommittedOffset[] after = [.. found.OrderBy(static each => each.Partition, TopicOrder.Partitions)];
-        var listing = new Listing(
+        ResetPlan plan = await ResetPlan.FindAsync(page);
+        PageFrame.Begin(html, $"Reset the offsets of group {Names.Shown(plan.Group)}?", "groups");
+        foreach (string warning in plan.Warnings)
+            html.Write($"<p class=\"warning\" role=\"alert\">Warning: {warning}.</p>");
+        long skipped = plan.Moves.Sum(static each => each.Skipped);
+        Figure.Write(
+            html,
+            PositionOf(page, plan.Position),
+            new(
+                "Records that are skipped",
+                Cell.Count(skipped) with
+                {
+                    Tone = skipped > 0 ? Tone.Warning : Tone.Plain,
+                },
+                "at most, by offsets"
+            ),
+            new("Records that are read again", Cell.Count(plan.Moves.Sum(static each => each.Repeated)), "at most, by offsets")
+        );
+        var values = new FormValues(("id", plan.Group), ("offsets", GroupActions.Text(plan.Moves)));
+        FormMarkup.Write(html, GroupActions.ConfirmReset, values, Cell.Group(plan.Group).Link!);
+        TableOf(plan.Moves).Write(html, "");
+        PageFrame.End(html);
+    }
+
+    private static Figure PositionOf(PageRequest page, OffsetArgument position)
+    {
+        if (position.Time is not { } time)
+            return new Figure("To", Cell.Of(position.Offset is { } offset ? $"offset {offset}" : page["to"]));
+        long seconds = (long)(page.Cluster.Time.GetUtcNow() - time).TotalSeconds;
+        string age = seconds < 0 ? $"in {Numbers.Duration(-seconds)}" : $"{Numbers.Duration(seconds)} ago";
+        return new Figure("To", Cell.Of($"{Numbers.Time(time.ToUnixTimeMilliseconds())} UTC"), age);
+    }
+
+    private static Table TableOf(OffsetMove[] moves)
+    {
+        var table = new Table(
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Current offset", "before", true),
-            new("New offset", "after", true)
+            new("New offset", "after", true),
+            new("Skipped", "skipped", true),
+            new("Read again", "repeated", true)
         );
-        foreach (CommittedOffset each in after)
-            listing.Add(
-                each.Partition.Topic,
-                each.Partition.Partition,
-                before[each.Partition] >= 0 ? before[each.Partition] : null,
-                each.Offset
+        foreach (OffsetMove each in moves)
+            table.Add(
+                Cell.Topic(each.Partition.Topic),
+                Cell.Id(each.Partition.Partition),
+                Cell.Id(each.Before >= 0 ? each.Before : null),
+                Cell.Id(each.After),
+                Cell.Count(each.Skipped),
+                Cell.Count(each.Repeated)
             );
-        PageFrame.Begin(html, $"Reset the offsets of group {group}?", "groups");
-        HtmlTable.Write(html, listing, "");
-        html.BeginForm("move-group");
-        html.Write(
-            $"""
-            <input type="hidden" name="id" value="{group}"><input type="hidden" name="offsets" value="{GroupActions.Text(after)}">
-            <button class="primary">Confirm reset</button> <a class="button" href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
-            """
-        );
-        PageFrame.End(html);
+        return table;
     }
 }

@@ -6,6 +6,7 @@ using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Health;
 using Moldau.Security;
 using Moldau.Web.Markup;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
@@ -32,8 +33,22 @@ internal static class OverviewPage
         }
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
+        Task<(IReadOnlyList<Finding> Findings, string? Failure)> examining = ExamineConnectorsAsync(page, status);
         Diagnosis? diagnosis = page.Checkup.Read(status.Problems.Count);
-        HealthBanner.Write(html, status, diagnosis, diagnosis?.Urgent ?? (await Doctor.GlanceAsync(page.Cluster, status)).Urgent);
+        IReadOnlyList<Finding> urgent = diagnosis?.Urgent ?? (await Doctor.GlanceAsync(page.Cluster, status)).Urgent;
+        (IReadOnlyList<Finding> connectors, string? failure) = await examining;
+        HealthBanner.Write(
+            html,
+            status,
+            diagnosis is null
+                ? null
+                : diagnosis with
+                {
+                    Findings = [.. diagnosis.Findings.Concat(connectors).OrderByDescending(static each => each.Severity)],
+                },
+            [.. urgent, .. connectors.Where(static each => each.Severity != Severity.Notice)],
+            failure
+        );
         WriteFigures(html, status);
         FindingList.Write(html, diagnosis?.Backup);
         TrafficCharts.Write(html, page, topic: null, DiskUsageOf(status));
@@ -58,6 +73,19 @@ internal static class OverviewPage
         }
 
         PageFrame.End(html);
+    }
+
+    // For each page, because a task fails, and is restarted, sooner than the doctor looks again.
+    private static async Task<(IReadOnlyList<Finding>, string?)> ExamineConnectorsAsync(PageRequest page, ClusterStatus status)
+    {
+        try
+        {
+            return (page.Connect is { } connect ? Doctor.Examine(status, connect, await ConnectorAccess.ListAsync(page)) : [], null);
+        }
+        catch (Exception e) when (e is PageException or KafkaException)
+        {
+            return ([], $"The state of the connectors is unknown. {e.Message}");
+        }
     }
 
     // Without one of the brokers the size has no number, because the chart's line would fall.

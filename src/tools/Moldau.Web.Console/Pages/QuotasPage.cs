@@ -1,32 +1,59 @@
 using Moldau.Client.Admin;
 using Moldau.Operations.Permissions;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Lists quotas, and sets those of users.</summary>
+/// <summary>Lists quotas, each with buttons that change and remove it.</summary>
 internal static class QuotasPage
 {
+    private const int PageSize = 100;
+
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        IReadOnlyList<ClientQuota> quotas = await page.Cluster.Admin.Quotas.ListAsync(page.Cluster.Cancellation);
-        PageFrame.Begin(html, "Quotas", "users", actions: bar =>
-            bar.Form("Set quota", "set-quota", null, () => WriteFields(html), Emphasis.Primary)
+        var list = new NamedList(page, PageSize);
+        ClientQuota[] quotas = list.Select(await page.Cluster.Admin.Quotas.ListAsync(page.Cluster.Cancellation), static each =>
+            QuotaText.Of(each.Entity)
         );
-        HtmlTable.Write(html, QuotaText.Table(quotas), "There are none: everybody may use what the brokers have.");
+        var table = new Table(
+            new("User", "user"),
+            new("Client id", "clientId"),
+            new("IP address", "ip"),
+            new("Quota", "quota"),
+            new("Limit", "limit", true),
+            new("", "")
+        );
+        foreach (ClientQuota quota in quotas.OrderBy(static each => QuotaText.Of(each.Entity), StringComparer.Ordinal))
+        {
+            foreach (string key in quota.Values.Keys.Order(StringComparer.Ordinal))
+                table.Add(RowOf(quota, key));
+        }
+
+        PageFrame.Begin(html, "Quotas", "users", actions: static bar => bar.Open(QuotaActions.Set));
+        html.Write($"<form action=\"quotas\">");
+        list.WriteField(html, "User, client id or address", "*-batch");
+        html.Write($"<button>Show</button></form>");
+        list.Write(html, table, table.Count, "quota", "There are none: everybody may use what the brokers have.");
         PageFrame.End(html);
     }
 
-    private static void WriteFields(Html html) =>
-        html.Write(
-            $"""
-            <label>User <input name="user" placeholder="all others"></label>
-            <label>Quota <select name="quota"><option value="producer_byte_rate">bytes written in a second</option>
-            <option value="consumer_byte_rate">bytes read in a second</option>
-            <option value="request_percentage">percent of a thread's time</option>
-            <option value="controller_mutation_rate">changes of partitions in a second</option></select></label>
-            <label>Limit <input name="limit" placeholder="none, or 10M"></label><button>Set</button>
-            """
-        );
+    private static Cell[] RowOf(ClientQuota quota, string key) =>
+        [
+            Cell.Of(QuotaText.NameIn(quota, QuotaEntityType.User)),
+            Cell.Of(QuotaText.NameIn(quota, QuotaEntityType.ClientId)),
+            Cell.Of(QuotaText.NameIn(quota, QuotaEntityType.Ip)),
+            Cell.Of(key),
+            Cell.Fraction(quota.Values[key]),
+            new Cell("") { Content = html => WriteButtons(html, quota, key) },
+        ];
+
+    private static void WriteButtons(Html html, ClientQuota quota, string key)
+    {
+        FormValues values = QuotaActions.ValuesOf(quota, key);
+        FormMarkup.WriteDialog(html, QuotaActions.Change, values, "Change");
+        FormMarkup.WriteButton(html, QuotaActions.Remove, values, $"{key} of {QuotaText.Of(quota.Entity)}");
+    }
 }

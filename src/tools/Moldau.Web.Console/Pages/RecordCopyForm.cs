@@ -1,4 +1,6 @@
 using Moldau.Client.Consuming;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Records;
 
@@ -8,22 +10,21 @@ namespace Moldau.Web.Pages;
 internal static class RecordCopyForm
 {
     /// <summary>Writes the button and its form; nothing for a dead letter that cannot be sent back.</summary>
-    public static void Write(Html html, ActionBar bar, ConsumedRecord record)
+    public static void Write(ActionBar bar, ConsumedRecord record)
     {
         if (DeadLetter.RefusalOf(record) is not null)
             return;
         string? origin = DeadLetter.Of(record)?.Topic;
         string exception = origin is null ? "" : ", except those that say why it is a dead letter";
-        bar.Form(origin is null ? "Produce again" : "Redrive", "copy-record", ("topic", record.Partition.Topic), () =>
-            html.Write(
-                $"""
-                <input type="hidden" name="partition" value="{record.Partition.Partition}">
-                <input type="hidden" name="offset" value="{record.Offset}">
-                <p class="hint">With the same key, value and headers{exception}.</p>
-                <label class="wide">To topic <input name="target" required value="{origin
-                    ?? record.Partition.Topic}"></label><button>Produce</button>
-                """
-            )
-        );
+        var values = new FormValues(
+            ("topic", record.Partition.Topic),
+            ("partition", $"{record.Partition.Partition}"),
+            ("offset", $"{record.Offset}"),
+            ("target", origin ?? record.Partition.Topic)
+        )
+        {
+            Hint = $"With the same key, value and headers{exception}.",
+        };
+        bar.Open(RecordActions.Copy, values, origin is null ? null : "Redrive");
     }
 }

@@ -25,7 +25,7 @@ internal static class RecordPage
             file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
         RecordDeserializer deserializer = await RecordDeserializer.OfAsync(page, partition.Topic);
         deserializer.OnFetched();
-        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar => RecordCopyForm.Write(html, bar, record));
+        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar => RecordCopyForm.Write(bar, record));
         if (transaction is not null)
             html.Write(
                 $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> "

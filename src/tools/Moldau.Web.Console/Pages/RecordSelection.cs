@@ -4,6 +4,7 @@ using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Records;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -33,15 +34,19 @@ internal sealed class RecordSelection(PageRequest page)
     ];
 
     /// <summary>Gets the filter for the content.</summary>
-    public ContentFilter Filter { get; } = new(page["q"], page["key"], page["where"]);
+    public ContentFilter Filter { get; } =
+        page.Parse("where", conditions => new ContentFilter(page.Exact("q"), page.Exact("key"), conditions));
 
     /// <summary>Gets the JSON fields that are shown as columns.</summary>
-    public IReadOnlyList<FieldColumn> Columns { get; } = FieldColumn.Parse(page[FieldColumn.Field]);
+    public IReadOnlyList<FieldColumn> Columns { get; } = page.Parse(FieldColumn.Field, FieldColumn.Parse);
 
     /// <summary>
     /// Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.
     /// </summary>
     public Dictionary<int, long?>? Positions { get; } = ParsePositions(page["at"]);
+
+    /// <summary>Gets where <see cref="BeginAsync(TopicMetadata, ScanOptions)"/> has begun, as it was understood; null for the default.</summary>
+    public OffsetArgument? Start { get; private set; }
 
     /// <summary>Returns how to read the records of a topic.</summary>
     public async Task<ScanOptions> OptionsAsync(TopicMetadata topic) =>
@@ -51,12 +56,16 @@ internal sealed class RecordSelection(PageRequest page)
             Columns = Columns,
         };
 
-    /// <summary>Finds the topic of a request.</summary>
-    public static async Task<TopicMetadata> FindTopicAsync(IClusterAccess cluster, string name)
+    /// <summary>Finds the topic of a request. The name of a topic has no blanks, so those around it are dropped.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="field">The field into which the name was typed; null if it comes from a link.</param>
+    public static async Task<TopicMetadata> FindTopicAsync(IClusterAccess cluster, string name, string? field = null)
     {
+        name = name.Trim();
         TopicMetadata topic = (await cluster.Admin.Topics.DescribeAsync([name], cluster.Cancellation))[0];
         if (topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
-            throw new PageException(404, $"There is no topic '{name}'.");
+            throw new PageException(404, $"There is no topic '{name}'.") { Field = field };
         int status = AccessErrors.IsRefusal(topic.Error) ? 403 : 503;
         return topic.Error == ErrorCode.None
             ? topic
@@ -75,7 +84,11 @@ internal sealed class RecordSelection(PageRequest page)
             );
         return errors.Count > 0
             ? errors
-            : throw new PageException(404, number is null ? "The topic has no such partition." : $"The topic has no partition {number}.");
+            : throw PageRequest.Mistake(
+                "partition",
+                number is null ? "The topic has no such partition." : $"The topic has no partition {number}.",
+                404
+            );
     }
 
     /// <summary>Begins to read from the start and in the order that the request names.</summary>
@@ -84,7 +97,10 @@ internal sealed class RecordSelection(PageRequest page)
         // Partitions that the positions do not name were read to their end.
         Dictionary<TopicPartition, ErrorCode> errors = PartitionsOf(topic, number => Positions?.ContainsKey(number) != false);
         bool isBackwards = page["order"] != "oldest";
-        OffsetArgument? from = page["from"] is { Length: > 0 } text ? OffsetArgument.Parse("Start at", text, page.Cluster.Time) : null;
+        if (page["from"].Length > 0)
+            Start = await page.Parse("from", text => OffsetArgument.Parse("Start at", text, page.Cluster.Time))
+                .OrTimestampAsync(page.Cluster, Answering(errors));
+        OffsetArgument? from = isBackwards && Start is { } given ? After(given) : Start;
         Dictionary<TopicPartition, long> found = [];
         TopicPartition[] cold = [];
         if (from?.Spec is { } spec)
@@ -133,32 +149,21 @@ internal sealed class RecordSelection(PageRequest page)
     /// <param name="path">The page.</param>
     /// <param name="further">Further fields that it keeps.</param>
     public string AddressOf(string path, params string[] further) =>
-        $"{path}?"
-        + string.Join(
-            '&',
-            Fields.Concat(further).Where(name => page[name].Length > 0).Select(name => $"{name}={Uri.EscapeDataString(page[name])}")
-        );
+        path + FormFields.QueryOf(Fields.Concat(further).Select(name => (name, page.Exact(name))));
 
     /// <summary>Returns the field of an address from which a page continues.</summary>
     public static string FieldOf(IEnumerable<(int Partition, long? Offset)> positions) =>
         $"at={string.Join('.', positions.Select(static each => $"{each.Partition}-{each.Offset}"))}";
 
-    /// <summary>Writes the fields for a form.</summary>
-    public void WriteFields(Html html)
+    /// <summary>Writes the fields for a form, as they were typed.</summary>
+    public static void WriteFields(Html html, PageRequest page)
     {
-        string columns = page[FieldColumn.Field];
-        html.Write(
-            $"""
-            <label>Topic <input name="topic" required value="{page["topic"]}"></label>
-            <label>Contains <input name="q" value="{page["q"]}" placeholder="key, value, headers"></label>
-            <label>Key is <input name="key" value="{page["key"]}"></label>
-            <label class="broad">JSON filter <input name="where" value="{page[
-                "where"
-            ]}" placeholder="{FieldCondition.Example}" spellcheck="false"></label>
-            <label class="broad">Columns <input name="{FieldColumn.Field}" value="{columns}" placeholder="{FieldColumn.Example}" spellcheck="false"></label>
-            <label>Partition <input name="partition" value="{page["partition"]}" inputmode="numeric" placeholder="all"></label>
-            """
-        );
+        WriteField(html, page, "topic", "Topic", "");
+        WriteField(html, page, "q", "Contains", "key, value, headers");
+        WriteField(html, page, "key", "Key is", "");
+        WriteField(html, page, "where", "JSON filter", FieldCondition.Example, "broad");
+        WriteField(html, page, FieldColumn.Field, "Columns", FieldColumn.Example, "broad");
+        WriteField(html, page, "partition", "Partition", "all");
         RecordDeserializer.WriteFields(html, page);
         html.Write(
             $"""
@@ -168,9 +173,45 @@ internal sealed class RecordSelection(PageRequest page)
         );
     }
 
+    /// <summary>Writes a text field with its mistake.</summary>
+    public static void WriteField(Html html, PageRequest page, string name, string label, string example, string style = "") =>
+        html.Write(
+            $"<label class=\"{style}\">{label} <input name=\"{name}\" value=\"{page.Exact(name)}\" placeholder=\"{example}\" "
+                + $"spellcheck=\"false\">{html.MistakeIn(name)}</label>"
+        );
+
+    /// <summary>Writes how the start and the conditions were understood.</summary>
+    public void WriteUnderstood(Html html)
+    {
+        string?[] parts =
+        [
+            Start?.Time is { } time ? $"from the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC" : null,
+            Start?.Offset is { } offset ? $"from offset {offset}" : null,
+            Filter.Fields.TakesAll ? null : $"where {Filter.Fields.Understood}",
+        ];
+        if (string.Join(", ", parts.OfType<string>()) is { Length: > 0 } understood)
+            html.Write($"<p class=\"hint understood\">Records {understood}.</p>");
+    }
+
+    /// <summary>Writes which fields the records have lacked, or have had in another type than their conditions.</summary>
+    public void WriteHints(Html html)
+    {
+        foreach (string hint in Filter.Fields.Hints())
+            html.Write($"<p class=\"warning\">{hint}</p>");
+    }
+
     /// <summary>Writes a link to the same page with the records of open and aborted transactions.</summary>
     public static void WriteLinkToUncommitted(Html html) =>
         html.Write($"<a href=\"{html.Query?.With((Uncommitted, "1"), ("at", ""))}\">Show them</a>");
+
+    // A scan towards older records begins before its position, and "Start at" includes it.
+    private static OffsetArgument After(OffsetArgument position) =>
+        position switch
+        {
+            { Offset: { } offset and < long.MaxValue } => new OffsetArgument(offset + 1, null),
+            { Time: { Year: < 9999 } time } => new OffsetArgument(null, OffsetSpec.At(time.AddMilliseconds(1))),
+            _ => position,
+        };
 
     // A leader that fails a search, and still tells its offsets, has failed because of the store.
     private async Task<TopicPartition[]> FindColdAsync(IReadOnlyList<ListedOffset> searches)

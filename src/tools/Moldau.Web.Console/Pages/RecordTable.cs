@@ -12,12 +12,10 @@ internal static class RecordTable
 {
     private const int FixedColumns = 6;
 
-    /// <summary>Writes the table.</summary>
+    /// <summary>Begins the table.</summary>
     /// <param name="html">The page.</param>
-    /// <param name="records">The records.</param>
     /// <param name="columns">The JSON fields that have columns.</param>
-    /// <param name="gap">A last row that says what is left out; null for none.</param>
-    public static void Write(Html html, IReadOnlyList<FoundRecord> records, IReadOnlyList<FieldColumn> columns, string? gap = null)
+    public static void Begin(Html html, IReadOnlyList<FieldColumn> columns)
     {
         html.Write(
             $"""
@@ -37,12 +35,25 @@ internal static class RecordTable
                 """
             );
         html.Write($"<th scope=\"col\">Value</th><th scope=\"col\" class=\"headers\">Headers</th></tr></thead><tbody>");
+    }
+
+    /// <summary>Writes rows.</summary>
+    public static void WriteRows(Html html, IEnumerable<FoundRecord> records, IReadOnlyList<FieldColumn> columns)
+    {
         foreach (FoundRecord record in records)
             WriteRow(html, record, columns);
-        if (gap is not null)
-            html.Write($"<tr class=\"gap\"><td colspan=\"{FixedColumns + columns.Count}\">{gap}</td></tr>");
-        html.Write($"</tbody></table></div>");
     }
+
+    /// <summary>Writes a row that says what is left out.</summary>
+    public static void WriteGap(Html html, string gap, IReadOnlyList<FieldColumn> columns) =>
+        html.Write($"<tr class=\"gap\"><td colspan=\"{FixedColumns + columns.Count}\">{gap}</td></tr>");
+
+    /// <summary>Writes a row that says how far a search has come. The style shows it only while it is the last one of an unfinished page.</summary>
+    public static void WriteProgress(Html html, string progress, IReadOnlyList<FieldColumn> columns) =>
+        html.Write($"<tr class=\"progress\"><th colspan=\"{FixedColumns + columns.Count}\">{progress}</th></tr>");
+
+    /// <summary>Ends the table.</summary>
+    public static void End(Html html) => html.Write($"</tbody></table></div>");
 
     /// <summary>Writes a link for each JSON field of the records that has no column yet.</summary>
     public static void WriteSuggestions(Html html, IReadOnlyList<FoundRecord> records, IReadOnlyList<FieldColumn> columns)

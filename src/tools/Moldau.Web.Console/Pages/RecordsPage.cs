@@ -18,7 +18,7 @@ internal static class RecordsPage
     {
         string name = page["topic"];
         var selection = new RecordSelection(page);
-        TopicMetadata? topic = name.Length == 0 ? null : await RecordSelection.FindTopicAsync(page.Cluster, name);
+        TopicMetadata? topic = name.Length == 0 ? null : await RecordSelection.FindTopicAsync(page.Cluster, name, "topic");
         await using RecordScan? scan = topic is null ? null : await selection.BeginAsync(topic, await selection.OptionsAsync(topic));
         PageFrame.Begin(
             html,
@@ -26,11 +26,12 @@ internal static class RecordsPage
             "records",
             actions: topic is null ? null : bar => WriteActions(bar, selection, topic)
         );
-        WriteForm(html, page, selection);
+        WriteForm(html, page);
+        selection.WriteUnderstood(html);
         if (scan is null)
             await html.TryAsync(() => TopicChoice.WriteAsync(page, html));
         else
-            await TryWriteRecordsAsync(page, html, stream, selection, scan);
+            await WriteResultAsync(page, html, stream, selection, scan);
         PageFrame.End(html);
         await stream.EndAsync();
     }
@@ -42,58 +43,97 @@ internal static class RecordsPage
     }
 
     // The page may be half sent when a broker fails: the reader keeps what was found, and learns the reason.
-    private static async Task TryWriteRecordsAsync(
-        PageRequest page,
+    private static async Task WriteResultAsync(PageRequest page, Html html, PageStream stream, RecordSelection selection, RecordScan scan)
+    {
+        long offsets = scan.Left;
+        html.Write($"<section class=\"hits\">");
+        (int count, KafkaException? failure) = await WriteRecordsAsync(html, stream, selection, scan);
+        // The style shows this above the records, which have been sent before it was known.
+        html.Write($"<div class=\"summary\">");
+        if (stream.HasBegun)
+            html.MarkTop();
+        if (failure is not null)
+            html.Write($"<p class=\"bad\" role=\"alert\">The rest cannot be read: {ErrorWords.In(failure.Message)}</p>");
+        if (scan.Unread.Count > 0)
+            html.Write(
+                $"<p class=\"bad\" role=\"alert\">{scan.DescribeUnread()}: records are missing here. The link to further ones tries again.</p>"
+            );
+        selection.WriteHints(html);
+        if (failure is null && count + scan.Waiting == 0)
+            html.Write($"<p class=\"empty\">{WhyNone(page, scan, offsets)}</p>");
+        if (offsets > 0)
+            html.Write($"<p class=\"count\">{CountOf(selection, scan, count, offsets)}</p>");
+        html.Write($"</div></section>");
+        if (failure is null)
+            WriteLinks(html, page, selection, scan, count);
+    }
+
+    // Returns the number of records, and what has ended the search early.
+    private static async Task<(int, KafkaException?)> WriteRecordsAsync(
         Html html,
         PageStream stream,
         RecordSelection selection,
         RecordScan scan
     )
     {
+        long offsets = scan.Left;
+        int count = 0;
+        KafkaException? failure = null;
         try
         {
-            long all = scan.Left;
-            int count = await WriteRecordsAsync(html, stream, selection, scan);
-            if (count == 0)
-                html.Write($"<p class=\"empty\">{WhyNone(page, scan, all)}</p>");
-            WriteLinks(html, page, selection, scan, count);
-        }
-        catch (KafkaException e)
-        {
-            html.Write($"<p class=\"bad\">The rest cannot be read: {e.Message}</p>");
-        }
-    }
-
-    // Returns the number of records.
-    private static async Task<int> WriteRecordsAsync(Html html, PageStream stream, RecordSelection selection, RecordScan scan)
-    {
-        long all = scan.Left;
-        int count = 0,
-            named = WriteUnread(html, scan, 0);
-        await foreach (IReadOnlyList<FoundRecord> found in scan.SearchAsync(selection.Filter, Shown, LongestSearch))
-        {
-            named = WriteUnread(html, scan, named);
-            if (count == 0)
-                RecordTable.WriteSuggestions(html, found, selection.Columns);
-            count += found.Count;
-            if (found.Count > 0)
-                RecordTable.Write(html, found, selection.Columns);
-            if (!selection.Filter.TakesAll)
+            await foreach (IReadOnlyList<FoundRecord> found in scan.SearchAsync(selection.Filter, Shown, LongestSearch))
             {
-                html.Write($"<p class=\"progress\">Searched {Numbers.Of(all - scan.Left)} of {Numbers.Of(all, "offset")}.</p>");
+                if (count == 0 && found.Count > 0)
+                {
+                    RecordTable.WriteSuggestions(html, found, selection.Columns);
+                    RecordTable.Begin(html, selection.Columns);
+                }
+
+                count += found.Count;
+                RecordTable.WriteRows(html, found, selection.Columns);
+                if (selection.Filter.TakesAll)
+                    continue;
+                if (count > 0)
+                    RecordTable.WriteProgress(html, ProgressOf(scan, offsets), selection.Columns);
+                else
+                    html.Write($"<p class=\"progress\">{ProgressOf(scan, offsets)}</p>");
                 await stream.FlushAsync();
             }
         }
+        catch (KafkaException e)
+        {
+            failure = e;
+        }
 
-        return count;
+        if (count > 0)
+            RecordTable.End(html);
+        return (count, failure);
     }
 
-    private static string WhyNone(PageRequest page, RecordScan scan, long offsets) =>
-        scan.Unread.Count > 0 ? "No record was found in what could be read."
-        : offsets > 0 ? "No record was found."
-        : page["from"].Length > 0 && page["order"] != "oldest"
+    private static string ProgressOf(RecordScan scan, long offsets) =>
+        $"Searched {Numbers.Of(offsets - scan.Left)} of {Numbers.Of(offsets, "offset")}.";
+
+    private static string CountOf(RecordSelection selection, RecordScan scan, int count, long offsets)
+    {
+        string found = Numbers.Of(count, selection.Filter.TakesAll ? "record" : "hit");
+        if (selection.Filter.TakesAll)
+            return scan.Left > 0 ? $"{found} of up to {Numbers.Of(offsets)}." : $"{found}.";
+        if (!scan.Positions.Any())
+            return $"{found}. {ProgressOf(scan, offsets)}";
+        string further = scan.Waiting > 0 ? $"at least {Numbers.Of(scan.Waiting)} more will follow" : "more may follow";
+        return $"{found} on this page, and {further}. {ProgressOf(scan, offsets)}";
+    }
+
+    private static string WhyNone(PageRequest page, RecordScan scan, long offsets)
+    {
+        if (scan.Unread.Count > 0)
+            return "No record was found in what could be read.";
+        if (offsets > 0)
+            return scan.Left > 0 ? "No record was found so far." : "No record was found.";
+        return page["from"].Length > 0 && page["order"] != "oldest"
             ? "There are no records before this start. The order 'oldest first' shows those from it on."
-        : "There are no records here.";
+            : "There are no records here.";
+    }
 
     private static void WriteLinks(Html html, PageRequest page, RecordSelection selection, RecordScan scan, int count)
     {
@@ -124,26 +164,14 @@ internal static class RecordsPage
         html.Write($"</p>");
     }
 
-    // Names the unread partitions after those that the page has named already. Returns the number of all.
-    private static int WriteUnread(Html html, RecordScan scan, int named)
-    {
-        IReadOnlyList<int> unread = scan.Unread;
-        if (unread.Count > named)
-        {
-            string silent = scan.DescribeUnread(named);
-            html.Write($"<p class=\"bad\" role=\"alert\">{silent}: records are missing here. The link to further ones tries again.</p>");
-        }
-
-        return unread.Count;
-    }
-
-    private static void WriteForm(Html html, PageRequest page, RecordSelection selection)
+    /// <summary>Writes the form of the search.</summary>
+    public static void WriteForm(Html html, PageRequest page)
     {
         html.Write($"<form action=\"records\" class=\"search\">");
-        selection.WriteFields(html);
+        RecordSelection.WriteFields(html, page);
+        RecordSelection.WriteField(html, page, "from", "Start at", "offset, time or -1h");
         html.Write(
             $"""
-            <label>Start at <input name="from" value="{page["from"]}" placeholder="offset, time or -1h"></label>
             <label>Order <select name="order"><option value="">newest first</option>
             <option value="oldest"{new Flag("selected", page["order"] == "oldest")}>oldest first</option></select></label>
             <button class="primary">Show</button></form>

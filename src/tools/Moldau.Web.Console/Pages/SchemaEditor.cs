@@ -4,8 +4,8 @@ using Moldau.Client.Schemas.Registry;
 using Moldau.Declarative;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
-using Moldau.Schemas;
 using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Schemas;
 
@@ -14,32 +14,20 @@ namespace Moldau.Web.Pages;
 /// <summary>Lets a visitor write the first or the next version of a subject, and check it before he registers it.</summary>
 internal static class SchemaEditor
 {
-    private const int RowsMin = 12,
-        RowsMax = 30;
-
     /// <summary>Writes the page. The form begins with a version of the subject, if it has one.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        string subject = page["subject"];
+        string subject = page.Exact("subject");
         if (!page.Schemas.CanChange)
             throw new PageException(409, ConsoleSchemas.WhyUnchangeable);
         SubjectVersion? shown = subject.Length == 0 ? null : await ReadAsync(page, subject);
         PageFrame.Begin(html, shown is null ? "New schema" : $"Next version of {subject}", "schemas");
-        if (shown?.Schema is { } schema)
-        {
-            IEnumerable<string> uses = schema.References.Select(static each => $"{each.Name}={each.Subject}:{each.Version}");
-            WriteForm(html, subject, $"{schema.Type}", SchemaText.Indent(schema.Type, schema.Text), string.Join('\n', uses));
-        }
-        else
-        {
-            WriteForm(html, subject, "", "", "");
-        }
-
+        FormMarkup.Write(html, SchemaActions.Register, ValuesOf(subject, shown?.Schema), page.Back ?? "schemas");
         PageFrame.End(html);
     }
 
     /// <summary>Writes whether the registry would accept the schema of a form, what it changes, and the form again.</summary>
-    public static async Task CheckAsync(PageRequest form, Html html)
+    public static async Task CheckAsync(FormRequest form, Html html)
     {
         string subject = form.Required("subject");
         SchemaDocument schema = SchemaActions.SchemaOf(form);
@@ -55,15 +43,11 @@ internal static class SchemaEditor
         foreach (string objection in RegistryReasons.In(objections))
             html.Write($"<li>{objection}</li>");
         html.Write($"</ul>");
-        WriteAgain(form, html);
+        FormMarkup.Write(html, form.Form, new FormValues(form), form.Back ?? "schemas");
         if (latest is not null)
             SchemaPage.WriteChanges(html, latest, SchemaText.Indent(schema.Type, schema.Text));
         PageFrame.End(html);
     }
-
-    /// <summary>Writes the form as it was sent.</summary>
-    public static void WriteAgain(PageRequest form, Html html) =>
-        WriteForm(html, form["subject"], form["type"], form["schema"], form["references"]);
 
     // From the topic, like the other pages: a registry would wait for a silent broker, and not tell which it is.
     private static async Task<SubjectVersion?> ReadAsync(PageRequest page, string subject)
@@ -91,26 +75,16 @@ internal static class SchemaEditor
         }
     }
 
-    private static void WriteForm(Html html, string subject, string type, string text, string references)
+    private static FormValues ValuesOf(string subject, SchemaDocument? schema)
     {
-        html.BeginForm("register-schema");
-        html.Write(
-            $"<label>Subject <input name=\"subject\" required value=\"{subject}\" size=\"30\" placeholder=\"orders-value\"></label>"
-        );
-        html.Write($"<label>Language <select name=\"type\">");
-        foreach (SchemaType each in Enum.GetValues<SchemaType>())
-            html.Write(
-                $"<option value=\"{each.ToString()}\"{new Flag("selected", $"{each}" == type)}>{SubjectVersion.NameOf(each)}</option>"
-            );
-        int rows = Math.Clamp(text.Count('\n') + 3, RowsMin, RowsMax);
-        html.Write(
-            $"""
-            </select></label>
-            <label class="wide">Schema <textarea name="schema" required rows="{rows}" spellcheck="false">{text}</textarea></label>
-            <label class="wide">Uses <textarea name="references" rows="2"
-            placeholder="NAME=SUBJECT:VERSION on each line">{references}</textarea></label>
-            <button formaction="check-schema">Check</button><button class="primary">Register</button></form>
-            """
+        if (schema is null)
+            return new FormValues(("subject", subject));
+        IEnumerable<string> uses = schema.References.Select(static each => $"{each.Name}={each.Subject}:{each.Version}");
+        return new FormValues(
+            ("subject", subject),
+            ("type", $"{schema.Type}"),
+            ("schema", SchemaText.Indent(schema.Type, schema.Text)),
+            ("references", string.Join('\n', uses))
         );
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Client.Schemas;
 using Moldau.Operations.Registries;
 using Moldau.Schemas;
+using Moldau.Web.Actions;
 using Moldau.Web.Markup;
 using Moldau.Web.Schemas;
 
@@ -16,7 +17,7 @@ internal static class SchemaPage
         try
         {
             SubjectVersion shown = page.Number("id") is { } id
-                ? await registry.FindAsync(id, page["subject"])
+                ? await registry.FindAsync(id, page.Exact("subject"))
                 : await registry.FindAsync(
                     page.Required("subject"),
                     page.Number("version") is { } number ? $"{number}" : RegistryApi.Latest
@@ -31,10 +32,11 @@ internal static class SchemaPage
 
     private static async Task WriteAsync(PageRequest page, Html html, RegistryApi registry, SubjectVersion shown)
     {
-        int[] versions = shown.Subject.Length == 0 ? [] : await registry.VersionsAsync(shown.Subject, includeDeleted: true);
+        int[] versions = shown.Subject.Length == 0 ? [] : await registry.VersionsAsync(shown.Subject, includeDeleted: true),
+            live = shown.Subject.Length == 0 ? [] : await registry.LiveVersionsAsync(shown.Subject);
+        bool isDeleted = shown.Subject.Length > 0 && !live.Contains(shown.Version);
         (string level, bool isOwn) = await registry.LevelAsync(shown.Subject);
-        int? earlier = page.Number("since")
-            ?? versions.Where(version => version < shown.Version).Select(static version => (int?)version).Max();
+        int? earlier = page.Number("since") ?? live.Where(version => version < shown.Version).Select(static version => (int?)version).Max();
         SubjectVersion? compared = earlier is null ? null : await registry.FindAsync(shown.Subject, $"{earlier}");
         string text = SchemaText.Indent(shown.Schema.Type, shown.Schema.Text);
         bool canChange = page.Schemas.CanChange && shown.Subject.Length > 0;
@@ -42,16 +44,20 @@ internal static class SchemaPage
             html,
             $"Schema {shown.Subject}",
             "schemas",
-            actions: canChange ? bar => WriteActions(html, bar, shown, isOwn ? level : null) : null
+            actions: canChange ? bar => WriteActions(bar, shown, isOwn ? level : "", live) : null
         );
+        if (isDeleted)
+            html.Write(
+                $"<p class=\"warning\">This version is deleted. Producers cannot use it, but records that were written with it can be read.</p>"
+            );
         html.Write(
             $"""
-            <dl><dt>Version</dt><dd>{shown.Version}</dd><dt>Id</dt><dd>{shown.Schema.Id ?? 0}</dd>
+            <dl><dt>Version</dt><dd>{shown.Version}{(isDeleted ? " (deleted)" : "")}</dd><dt>Id</dt><dd>{shown.Schema.Id ?? 0}</dd>
             <dt>Language</dt><dd>{SubjectVersion.NameOf(shown.Schema.Type)}</dd>
             <dt>Compatibility</dt><dd>{level.ToLowerInvariant()}{(isOwn ? "" : ", as for all subjects")}</dd></dl>
             """
         );
-        WriteForm(html, shown, versions, earlier);
+        WriteForm(html, shown, versions, live, earlier);
         // Only JSON that could be indented has lines.
         if (shown.Schema.Type != SchemaType.Protobuf && text != shown.Schema.Text)
             JsonMarkup.WriteFoldable(html, text);
@@ -65,54 +71,40 @@ internal static class SchemaPage
         PageFrame.End(html);
     }
 
-    private static void WriteActions(Html html, ActionBar bar, SubjectVersion shown, string? level)
+    private static void WriteActions(ActionBar bar, SubjectVersion shown, string level, int[] live)
     {
+        (string, string) subject = ("subject", shown.Subject);
         bar.Link(
             "Edit it as the next version",
             $"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&version={shown.Version}",
             Emphasis.Primary
         );
-        bar.Form("Edit compatibility", "set-compatibility", ("subject", shown.Subject), () =>
-        {
-            html.Write($"<label>Compatibility <select name=\"level\"><option value=\"\">as for all subjects</option>");
-            foreach (string name in CompatibilityNames.All)
-                html.Write($"<option{new Flag("selected", name.Equals(level, StringComparison.OrdinalIgnoreCase))}>{name}</option>");
-            html.Write($"</select></label><button>Set</button>");
-        });
-        bar.Form(
-            "Delete",
-            "delete-schema",
-            ("subject", shown.Subject),
-            () =>
-                html.Write(
-                    $"""
-                    <p class="hint">Producers cannot use it any more. Records that were written with it can still be read.</p>
-                    <label>What <select name="version">
-                    <option value="{shown.Version}">version {shown.Version}</option><option value="">all versions</option></select></label>
-                    <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete</button>
-                    """
-                ),
-            Emphasis.Danger
-        );
+        if (live.Length > 0)
+            bar.Open(SchemaActions.SetLevel, subject, ("level", level.ToLowerInvariant()));
+        if (live.Contains(shown.Version))
+            bar.Open(SchemaActions.Delete, subject, ("version", $"{shown.Version}"));
     }
 
-    private static void WriteForm(Html html, SubjectVersion shown, int[] versions, int? earlier)
+    private static void WriteForm(Html html, SubjectVersion shown, int[] versions, int[] live, int? earlier)
     {
         if (versions.Length < 2)
             return;
         html.Write($"<form action=\"schema\"><input type=\"hidden\" name=\"subject\" value=\"{shown.Subject}\">");
-        WriteChoice(html, "Version", "version", versions, shown.Version);
-        WriteChoice(html, "Changes since", "since", versions, earlier);
+        WriteChoice("Version", "version", shown.Version);
+        WriteChoice("Changes since", "since", earlier);
         html.Write($"<button>Show</button></form>");
-    }
 
-    private static void WriteChoice(Html html, string label, string name, int[] versions, int? chosen)
-    {
-        html.Write($"<label>{label} <select name=\"{name}\">");
-        foreach (int version in versions)
-            html.Write($"<option{new Flag("selected", version == chosen)}>{version}</option>");
-        html.Write($"</select></label>");
+        void WriteChoice(string label, string name, int? chosen)
+        {
+            html.Write($"<label>{label} <select name=\"{name}\">");
+            if (chosen is null)
+                html.Write($"<option value=\"\">the one before</option>");
+            foreach (int version in versions)
+                html.Write(
+                    $"<option value=\"{version}\"{new Flag("selected", version == chosen)}>{version}{(live.Contains(version) ? "" : " (deleted)")}</option>"
+                );
+            html.Write($"</select></label>");
+        }
     }
 
     private static void WriteReferences(Html html, IReadOnlyList<SchemaReference> references)

@@ -27,15 +27,6 @@ internal static partial class SettingsList
         html.Write($"</dl>");
     }
 
-    /// <summary>Writes the fields of a form that changes one of these settings.</summary>
-    public static void WriteFields(Html html, IEnumerable<ConfigEntry> settings)
-    {
-        html.Write($"<label>Config <input name=\"setting\" required list=\"settings\" size=\"34\"></label><datalist id=\"settings\">");
-        foreach (ConfigEntry each in settings.Where(static each => !each.IsReadOnly))
-            html.Write($"<option value=\"{each.Name}\">{each.Value}</option>");
-        html.Write($"</datalist><label>Value <input name=\"value\" placeholder=\"the default\"></label>");
-    }
-
     /// <summary>Writes the explanation of a setting. Moldau marks code with backticks; Apache Kafka uses HTML, which is removed.</summary>
     public static void WriteExplanation(Html html, string text)
     {

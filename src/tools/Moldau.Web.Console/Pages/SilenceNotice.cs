@@ -9,6 +9,8 @@ namespace Moldau.Web.Pages;
 /// <summary>Names the brokers for which a page has stopped waiting.</summary>
 internal sealed class SilenceNotice(PageRequest page, Html html)
 {
+    private static readonly TimeSpan LongestProbe = TimeSpan.FromMilliseconds(250);
+
     private readonly HashSet<int> named = [];
 
     /// <summary>Returns what events or clients lack, apart from the brokers that this notice names.</summary>
@@ -35,10 +37,10 @@ internal sealed class SilenceNotice(PageRequest page, Html html)
     }
 
     /// <summary>Writes the brokers that are not named yet to the top of the page.</summary>
-    public void Write() => Write(page.SilentBrokers);
+    public Task WriteAsync() => WriteAsync(page.SilentBrokers);
 
     /// <summary>Names the brokers that may be the reason why a page has failed: also those that hold partitions without a leader.</summary>
-    public void WriteSuspects()
+    public Task WriteSuspectsAsync()
     {
         ClusterSnapshot known = page.Cluster.Client.Snapshot;
         IEnumerable<int> down =
@@ -48,20 +50,47 @@ internal sealed class SilenceNotice(PageRequest page, Html html)
             from replica in partition.Replicas
             where known.Broker(replica) is null
             select replica;
-        Write(page.SilentBrokers.Concat(down));
+        return WriteAsync(page.SilentBrokers.Concat(down));
     }
 
-    private void Write(IEnumerable<int> brokers)
+    private async Task WriteAsync(IEnumerable<int> brokers)
     {
-        foreach (int id in brokers.OrderDescending().Where(named.Add))
+        int[] suspects = [.. brokers.OrderDescending().Where(named.Add)];
+        foreach ((int id, bool runs) in suspects.Zip(await Task.WhenAll(suspects.Select(RunsAsync))))
         {
-            string address = page.Cluster.Client.Snapshot.Broker(id) is BrokerEndpoint broker ? $" at {broker.Host}:{broker.Port}" : "";
+            string address = page.Cluster.Client.Snapshot.Broker(id) is BrokerEndpoint broker ? $" at {broker.Host}:{broker.Port}" : "",
+                state = runs
+                    ? "runs, but is late with an answer, for which it may need the controller or other brokers"
+                    : "does not answer";
             html.WriteAtTop(() =>
                 html.Write(
-                    $"<p class=\"missing\" role=\"alert\"><a href=\"broker?id={id}\">Broker {id}</a>{address} does not answer. "
+                    $"<p class=\"missing\" role=\"alert\"><a href=\"broker?id={id}\">Broker {id}</a>{address} {state}. "
                         + $"What only it knows is missing here.</p>"
                 )
             );
+        }
+    }
+
+    // On a new connection: one request that waits for a broker that is down holds up all later ones of its connection.
+    private async Task<bool> RunsAsync(int id)
+    {
+        Cluster cluster = page.Cluster.Client.Cluster;
+        if (cluster.Snapshot.Broker(id) is not { } broker)
+            return false;
+        int owner = cluster.NextOwner();
+        using var over = new CancellationTokenSource(LongestProbe, page.Cluster.Time);
+        try
+        {
+            await cluster.Links.ConnectAsync(broker, LinkPurpose.General, owner, over.Token);
+            return true;
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        {
+            return false;
+        }
+        finally
+        {
+            await cluster.Links.CloseAsync(owner);
         }
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Operations.Formats;
 using Moldau.Operations.Tables;
 using Moldau.Tables;
+using Moldau.Web.Actions;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -36,7 +37,7 @@ internal static class TablesPage
         string name = page.Required("name");
         TableDescription table = await FindAsync(page, name);
         TableStatus status = table.Status;
-        PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds, bar => WriteActions(html, bar, table));
+        PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds, bar => WriteActions(bar, table));
         html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Topic</a></p>");
         Figure.Write(
             html,
@@ -58,24 +59,15 @@ internal static class TablesPage
         PageFrame.End(html);
     }
 
-    private static void WriteActions(Html html, ActionBar bar, TableDescription table)
+    private static void WriteActions(ActionBar bar, TableDescription table)
     {
-        bool isPaused = table.Definition.IsPaused;
-        if (isPaused || table.Status.State == TableState.Failing)
-            Offer(
-                "Resume",
-                "resume-table",
-                "The worker continues where it has stopped, or at the start of a topic that was created again."
-            );
-        if (isPaused)
+        (string, string) subject = ("name", table.Definition.Name);
+        if (table.Definition.IsPaused || table.Status.State == TableState.Failing)
+            bar.Open(TableActions.Resume, subject);
+        if (table.Definition.IsPaused)
             return;
-        Offer("Pause", "pause-table", "The worker stops writing the table. Its topic must keep the records until it is resumed.");
-        Offer("Retry error rows", "retry-table", "The worker replays the error rows in the background. Those that fit by now become rows.");
-
-        void Offer(string label, string action, string effect) =>
-            bar.Form(label, action, ("name", table.Definition.Name), () =>
-                html.Write($"<p class=\"hint\">{effect}</p><button>{label}</button>")
-            );
+        bar.Open(TableActions.Pause, subject);
+        bar.Open(TableActions.Retry, subject);
     }
 
     private static async Task<TableDescription> FindAsync(PageRequest page, string name)

@@ -4,6 +4,8 @@ using Moldau.Client.Schemas;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Registries;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -31,7 +33,7 @@ internal static class TopicPage
         var policy = new TopicPolicy(settings);
         var health = new TopicHealth(policy.MinIsr ?? 1, page.SilentBrokers);
         string encoding = EncodingOf(await Html.OrNullAsync(schemas));
-        PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds, bar => WriteActions(html, bar, topic, settings, encoding));
+        PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds, bar => WriteActions(bar, topic, settings, encoding));
         WriteLabels(html, policy);
         WriteLinks(html, topic, await tables);
         WriteMirror(html, settings);
@@ -123,9 +125,9 @@ internal static class TopicPage
         {
             null => "It is unknown whether the topic has a schema. If it has none, choose 'As typed'.",
             [null, null] => "The topic has no schema: key and value are written as typed.",
-            [null, _] => "Type the value as JSON. It is encoded with the latest schema of the topic.",
-            [_, null] => "Type the key as JSON. It is encoded with the latest schema of the topic.",
-            _ => "Type key and value as JSON. They are encoded with the latest schemas of the topic.",
+            [null, _] => "Type the value as JSON. It is encoded with the latest schema of the topic; an Avro string takes no quotes.",
+            [_, null] => "Type the key as JSON. It is encoded with the latest schema of the topic; an Avro string takes no quotes.",
+            _ => "Type key and value as JSON. They are encoded with the latest schemas of the topic; an Avro string takes no quotes.",
         };
 
     private static void WriteSettings(Html html, IReadOnlyList<ConfigEntry> settings)
@@ -137,37 +139,15 @@ internal static class TopicPage
         html.Write($"</details>");
     }
 
-    private static void WriteActions(Html html, ActionBar bar, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
+    private static void WriteActions(ActionBar bar, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
     {
-        (string, string) subject = ("topic", topic.Name);
+        (string, string)[] subjects = TopicActions.SubjectsOf(topic);
         bar.Link("View records", $"records?topic={Uri.EscapeDataString(topic.Name)}", Emphasis.Primary);
         bar.Link("Live tail", $"tail?topic={Uri.EscapeDataString(topic.Name)}");
-        bar.Dialog("Produce record", () => RecordForm.Write(html, topic.Name, encoding));
-        bar.Form("Edit config", "set-topic", subject, () =>
-        {
-            SettingsList.WriteFields(html, settings);
-            html.Write($"<button>Set</button>");
-        });
-        bar.Form("Add partitions", "add-partitions", subject, () => html.Write(
-                $"""
-                <p class="hint">New records of a key can go to another partition than its earlier ones.</p>
-                <label>Total partitions
-                <input name="partitions" required inputmode="numeric" size="6" value="{topic.Partitions.Count}"></label>
-                <button>Add</button>
-                """
-            ));
-        bar.Form(
-            "Delete topic",
-            "delete-topic",
-            subject,
-            () =>
-                html.Write(
-                    $"""
-                    <label class="wide">Type {topic.Name} to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete topic and records</button>
-                    """
-                ),
-            Emphasis.Danger
-        );
+        bar.Open(RecordActions.Produce, new FormValues(subjects) { Hint = encoding });
+        bar.Open(ConfigActions.SetOfTopic, ConfigActions.ValuesOf(settings, subjects));
+        bar.Open(TopicActions.AddPartitions, [.. subjects, ("partitions", $"{topic.Partitions.Count}")]);
+        bar.Open(TopicActions.Trim, subjects);
+        bar.Open(TopicActions.Delete, subjects);
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
+using Moldau.Web.Actions;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -9,7 +10,8 @@ namespace Moldau.Web.Pages;
 internal static class TopicsPage
 {
     private const int PageSize = 100,
-        RefreshSeconds = 10;
+        RefreshSeconds = 10,
+        SortedRefreshSeconds = 60;
 
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
@@ -28,7 +30,9 @@ internal static class TopicsPage
         Dictionary<string, long> sizes = await ShownSizes.ReadAsync(page.Cluster, needed, silent);
         Dictionary<string, TopicPolicy> policies = await reading;
         // Sorting a long list reads all of its topics.
-        PageFrame.Begin(html, "Topics", "topics", needed.Length > PageSize ? 0 : RefreshSeconds, bar => WriteActions(html, bar));
+        PageFrame.Begin(html, "Topics", "topics", needed.Length > PageSize ? SortedRefreshSeconds : RefreshSeconds, static bar =>
+            bar.Open(TopicActions.Create)
+        );
         html.Write($"<form action=\"topics\">");
         list.WriteField(html, "Name, owner or description", "orders-*");
         list.WriteInternalField(html);
@@ -68,24 +72,6 @@ internal static class TopicsPage
             labels.TryGetValue(topic.Name, out TopicPolicy? known) ? $"{known.Owner}\n{known.Description}" : topic.Name;
         return (list.Select(topics, TextOf), others.Length - labels.Count);
     }
-
-    private static void WriteActions(Html html, ActionBar bar) =>
-        bar.Form(
-            "Create topic",
-            "create-topic",
-            null,
-            () =>
-                html.Write(
-                    $"""
-                    <label class="wide">Name <input name="name" required></label>
-                    <label>Partitions <input name="partitions" inputmode="numeric" size="6" placeholder="default"></label>
-                    <label>Replication factor <input name="replicas" inputmode="numeric" size="6" placeholder="default"></label>
-                    <label class="wide">Configs <input name="settings" placeholder="cleanup.policy=compact, retention.ms=3600000"></label>
-                    <button>Create</button>
-                    """
-                ),
-            Emphasis.Primary
-        );
 
     private static Table TableOf(
         PageRequest page,

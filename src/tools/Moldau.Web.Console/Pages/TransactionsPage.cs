@@ -2,6 +2,8 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Visitors;
 
@@ -27,17 +29,10 @@ internal static class TransactionsPage
             "__transaction_state",
             broker => cluster.Admin.Transactions.ListAtAsync(broker, new TransactionFilter(), cluster.Cancellation)
         );
+        bool isPartial = gaps.Count > 0;
         TransactionListing[] ids = list.Select(all.DistinctBy(static each => each.Id), static each => each.Id);
         Dictionary<string, TransactionDescription> open = await DescribeAsync(cluster, Array.FindAll(ids, IsUnfinished), gaps);
-        PageFrame.Begin(
-            html,
-            "Transactions",
-            "transactions",
-            RefreshSeconds,
-            open.Count == 0
-                ? null
-                : bar => bar.Form("Abort transaction", "terminate-transaction", null, () => WriteFields(html, open.Keys), Emphasis.Danger)
-        );
+        PageFrame.Begin(html, "Transactions", "transactions", RefreshSeconds);
         html.Write($"<form action=\"transactions\">");
         list.WriteField(html, "Transactional id", "pay-*");
         html.Write($"<button>Show</button></form>");
@@ -47,7 +42,8 @@ internal static class TransactionsPage
             TableOf(ids, open, cluster.Time.GetUtcNow()),
             ids.Length,
             "transactional id",
-            "There are none that you may see. A producer with a transactional.id makes one."
+            "There are none that you may see. A producer with a transactional.id makes one.",
+            isPartial
         );
         html.Write(
             $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. "
@@ -57,7 +53,7 @@ internal static class TransactionsPage
     }
 
     private static bool IsUnfinished(TransactionListing id) =>
-        id.State == "Ongoing" || id.State.StartsWith("Prepare", StringComparison.Ordinal);
+        id.State == TransactionActions.Open || id.State.StartsWith("Prepare", StringComparison.Ordinal);
 
     private static async Task<Dictionary<string, TransactionDescription>> DescribeAsync(
         IClusterAccess cluster,
@@ -99,7 +95,8 @@ internal static class TransactionsPage
             new("Timeout", "timeout", true),
             new("Partitions", "partitions"),
             new("Producer id", "producer", true),
-            new("Coordinator", "coordinator", true)
+            new("Coordinator", "coordinator", true),
+            new("", "")
         );
         IEnumerable<TransactionListing> ordered = ids.OrderByDescending(IsUnfinished)
             .ThenBy(each => open.GetValueOrDefault(each.Id)?.StartedAt ?? DateTimeOffset.MaxValue)
@@ -117,24 +114,16 @@ internal static class TransactionsPage
                 Cell.Seconds((long?)details?.Timeout.TotalSeconds),
                 Cell.List(details?.Partitions ?? [], NamedPartitions),
                 Cell.Id(each.ProducerId),
-                Cell.Broker(each.Coordinator)
+                Cell.Broker(each.Coordinator),
+                AbortOf(each)
             );
         }
 
         return table;
     }
 
-    private static void WriteFields(Html html, IEnumerable<string> open)
-    {
-        html.Write($"<p class=\"hint\">Its producer is fenced, and has to be started again.</p>");
-        html.Write($"<label>Transactional id <select name=\"id\">");
-        foreach (string id in open.Order(StringComparer.Ordinal))
-            html.Write($"<option value=\"{id}\">{id}</option>");
-        html.Write(
-            $"""
-            </select></label><label>The id again, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Abort</button>
-            """
-        );
-    }
+    private static Cell AbortOf(TransactionListing id) =>
+        id.State == TransactionActions.Open
+            ? new Cell("") { Content = html => FormMarkup.WriteDialog(html, TransactionActions.Abort, new FormValues(("id", id.Id))) }
+            : new Cell("");
 }

@@ -5,6 +5,8 @@ using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Security;
+using Moldau.Web.Actions;
+using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -12,7 +14,8 @@ namespace Moldau.Web.Pages;
 /// <summary>Lists users and permissions, and answers why a user may not do something.</summary>
 internal static class UsersPage
 {
-    private const int ShownPermissions = 1000;
+    private const int ShownPermissions = 1000,
+        SuggestedUsers = 500;
 
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
@@ -20,7 +23,11 @@ internal static class UsersPage
         Task<IReadOnlyList<AclEntry>> entries = page.Cluster.Admin.Acls.DescribeAsync(new AclFilter(), page.Cluster.Cancellation);
         Task<IReadOnlyList<ScramUser>> users = page.Cluster.Admin.ScramUsers.ListAsync(page.Cluster.Cancellation);
         bool hasAcls = await Html.OrNullAsync(entries) is not null;
-        PageFrame.Begin(html, "Users", "users", actions: bar => WriteActions(html, bar, hasAcls));
+        string[] names =
+        [
+            .. (await Html.OrNullAsync(users) ?? []).Select(static each => each.User).Distinct().Order(StringComparer.Ordinal),
+        ];
+        PageFrame.Begin(html, "Users", "users", actions: bar => WriteActions(bar, names, hasAcls));
         html.Write($"<p class=\"links\"><a href=\"quotas\">Quotas</a></p><h2>Check access</h2>");
         WriteQuestion(html, "", "write", "");
         html.Write($"<h2>Authentication (SCRAM users)</h2>");
@@ -36,11 +43,13 @@ internal static class UsersPage
     public static void WriteQuestion(Html html, string user, string operation, string resource) =>
         html.Write(
             $"""
-            <form action="access"><label>User <input name="user" required value="{user}"></label>
-            <label>Operation <input name="operation" required value="{operation}" list="operations"></label>
+            <form action="access"><label>User <input name="user" required value="{user}">{html.MistakeIn("user")}</label>
+            <label>Operation <input name="operation" required value="{operation}" list="operations">{html.MistakeIn("operation")}</label>
             <datalist id="operations"><option>read</option><option>write</option><option>create</option>
             <option>delete</option><option>describe</option><option>alter</option></datalist>
-            <label>Resource <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster"></label>
+            <label>Resource <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster">{html.MistakeIn(
+                "resource"
+            )}</label>
             <button>Check</button></form>
             """
         );
@@ -62,38 +71,13 @@ internal static class UsersPage
         }
     }
 
-    private static void WriteActions(Html html, ActionBar bar, bool hasAcls)
+    private static void WriteActions(ActionBar bar, string[] users, bool hasAcls)
     {
-        bar.Form(
-            "Add user or set password",
-            "add-user",
-            null,
-            () =>
-                html.Write(
-                    $"""
-                    <label>User <input name="user" required autocomplete="off" autocapitalize="none"></label>
-                    <label>Password <input name="password" type="password" required autocomplete="new-password"></label>
-                    <button>Save</button>
-                    """
-                ),
-            Emphasis.Primary
-        );
+        var values = new FormValues { Suggestions = ("user", users.Take(SuggestedUsers)) };
+        bar.Open(UserActions.Add, values);
         if (hasAcls)
-            bar.Dialog("Add ACL", () => WriteNew(html, "", "", ""));
-        bar.Form(
-            "Delete user",
-            "delete-user",
-            null,
-            () =>
-                html.Write(
-                    $"""
-                    <label>User <input name="user" required autocomplete="off"></label>
-                    <label>The name again, to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete the user with all ACLs and quotas</button>
-                    """
-                ),
-            Emphasis.Danger
-        );
+            bar.Open(AclActions.Add, values);
+        bar.Open(UserActions.Delete, values);
     }
 
     private static void WriteUsers(Html html, IEnumerable<ScramUser> users)
@@ -148,43 +132,16 @@ internal static class UsersPage
                 Cell.Of($"{(entry.Permission == AclPermission.Deny ? "not " : "")}{AclText.Of(entry.Operation)}"),
                 Cell.Of(AclText.ResourceOf(entry)),
                 Cell.Of(entry.Host),
-                new Cell("") { Content = into => WriteRemoval(into, entry) }
+                new Cell("")
+                {
+                    Content = into =>
+                        FormMarkup.WriteButton(into, AclActions.Remove, new FormValues(AclActions.SubjectsOf(entry)), AclText.Of(entry)),
+                }
             );
         }
 
         table.Write(html, "There are none.", take: ShownPermissions);
         if (table.Count > ShownPermissions)
             html.Write($"<p class=\"hint\">and {table.Count - ShownPermissions} more; 'moldau acl list' has them all</p>");
-    }
-
-    private static void WriteRemoval(Html html, AclEntry entry)
-    {
-        string operation = AclText.Of(entry.Operation),
-            resource = AclText.ResourceOf(entry);
-        html.BeginForm("delete-permission");
-        html.Write(
-            $"""
-            <input type="hidden" name="user" value="{entry.Principal}"><input type="hidden" name="operation" value="{operation}">
-            <input type="hidden" name="resource" value="{resource}"><input type="hidden" name="host" value="{entry.Host}">
-            <input type="hidden" name="permission" value="{(entry.Permission == AclPermission.Deny ? "deny" : "allow")}">
-            <button aria-label="Remove: {AclText.Of(entry)}">Remove</button></form>
-            """
-        );
-    }
-
-    /// <summary>Writes the form for a new permission.</summary>
-    public static void WriteNew(Html html, string user, string operation, string resource)
-    {
-        html.BeginForm("add-permission");
-        html.Write(
-            $"""
-            <label>User <input name="user" required value="{user}" placeholder="alice, Role:billing or *"></label>
-            <label>Operation <input name="operation" required value="{operation}" placeholder="read, write"></label>
-            <label>Resource <input name="resource" required value="{resource}" placeholder="topic:orders, topic:team-*, group:*"></label>
-            <label>Host <input name="host" placeholder="everywhere"></label>
-            <label>Permission <select name="permission"><option value="allow">allow</option><option value="deny">deny</option></select></label>
-            <button>Add</button></form>
-            """
-        );
     }
 }

@@ -14,14 +14,23 @@ internal sealed class BatchSkipper(Action endPoll)
     /// <summary>Gets or sets the filter; null to skip nothing.</summary>
     public ContentFilter? Filter { get; set; }
 
+    /// <summary>
+    /// Gets or sets the offsets, in order, whose batches are never skipped. The times of their records tell how far a search has come. A
+    /// batch does not name its partition, so these are the offsets of all.
+    /// </summary>
+    public long[] Kept { get; set; } = [];
+
     /// <summary>Gets whether a batch of a transaction has passed. Until then, the state of records need not be looked up.</summary>
     public bool HasSeenTransaction { get; private set; }
 
     /// <summary>Returns whether to skip a batch.</summary>
     public bool Skips(ReadOnlyMemory<byte> batch)
     {
-        HasSeenTransaction |= new RecordBatchHeader(batch.Span).IsTransactional;
-        if (Filter?.RulesOut(batch) != true)
+        var header = new RecordBatchHeader(batch.Span);
+        HasSeenTransaction |= header.IsTransactional;
+        int next = Array.BinarySearch(Kept, header.BaseOffset.Value);
+        bool isKept = next >= 0 || (~next < Kept.Length && Kept[~next] <= header.LastOffset.Value);
+        if (isKept || Filter?.RulesOut(batch) != true)
             return false;
         if (!hasSkipped)
             endPoll();

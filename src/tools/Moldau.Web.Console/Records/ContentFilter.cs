@@ -9,19 +9,20 @@ namespace Moldau.Web.Records;
 /// <summary>
 /// Selects records by a text in their key, value or headers, whose letters match in both cases; by their key; and by JSON fields.
 /// </summary>
-/// <exception cref="PageException">The conditions on fields are invalid.</exception>
+/// <exception cref="Operations.UsageException">The conditions on fields are invalid.</exception>
 internal sealed class ContentFilter(string text, string key, string fields = "")
 {
-    private readonly FieldCondition[] conditions = FieldCondition.Parse(fields);
-
     private readonly byte[] wanted = Encoding.UTF8.GetBytes(text),
         wantedKey = Encoding.UTF8.GetBytes(key);
 
     // Null for an ASCII text, which is compared without decoding.
     private readonly Rune[]? upperCase = Ascii.IsValid(text) ? null : text.EnumerateRunes().Select(Rune.ToUpperInvariant).ToArray();
 
+    /// <summary>Gets the conditions on JSON fields.</summary>
+    public FieldFilter Fields { get; } = new(fields);
+
     /// <summary>Gets whether all records are selected.</summary>
-    public bool TakesAll => wanted.Length + wantedKey.Length + conditions.Length == 0;
+    public bool TakesAll => wanted.Length + wantedKey.Length == 0 && Fields.TakesAll;
 
     /// <summary>Returns whether a record is selected.</summary>
     public bool Matches(in PrintedRecord record) =>
@@ -54,18 +55,8 @@ internal sealed class ContentFilter(string text, string key, string fields = "")
     private static bool NamesSchema(NullableBytes data, RecordHeaders headers, bool isKey) =>
         SchemaIdReader.TryRead(data, headers, isKey, out _, out _, out _);
 
-    private bool HasContent(NullableBytes keyBytes, NullableBytes value, RecordHeaders headers)
-    {
-        if (!HasText(keyBytes, value, headers))
-            return false;
-        foreach (FieldCondition condition in conditions)
-        {
-            if (!condition.IsMetBy(condition.IsOfKey ? keyBytes.Span : value.Span))
-                return false;
-        }
-
-        return true;
-    }
+    private bool HasContent(NullableBytes keyBytes, NullableBytes value, RecordHeaders headers) =>
+        HasText(keyBytes, value, headers) && Fields.Matches(keyBytes, value);
 
     private bool HasText(NullableBytes keyBytes, NullableBytes value, RecordHeaders headers) =>
         wanted.Length == 0 || Contains(value.Span) || Contains(keyBytes.Span) || Contains(headers);

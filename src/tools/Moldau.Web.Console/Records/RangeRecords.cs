@@ -12,6 +12,18 @@ internal sealed class RangeRecords(long begin, long end, bool isBackwards, int l
     // The record beyond the limit that is nearest to those that are kept.
     private long? dropped;
 
+    /// <summary>Gets the offset at which the scan leaves the range.</summary>
+    public long Last => isBackwards ? begin : end - 1;
+
+    /// <summary>
+    /// Gets the time of the record nearest to <see cref="Last"/> that was seen, selected or not; null if none was. The records that are left
+    /// in the partition come after it in the order of the scan.
+    /// </summary>
+    public long? ReachedMs { get; private set; }
+
+    /// <summary>Gets the number of selected records that were not taken.</summary>
+    public int Count => records.Count;
+
     /// <summary>Gets the offset behind the range.</summary>
     public long End => end;
 
@@ -26,6 +38,9 @@ internal sealed class RangeRecords(long begin, long end, bool isBackwards, int l
         (Head?.Offset ?? dropped) is { } open ? open + (isBackwards ? 1 : 0)
         : isBackwards ? begin
         : end;
+
+    /// <summary>Notes the time of a record, which comes after the earlier ones.</summary>
+    public void See(long timestampMs) => ReachedMs = isBackwards ? ReachedMs ?? timestampMs : timestampMs;
 
     /// <summary>Adds a record, which comes after the earlier ones.</summary>
     public void Add(FoundRecord record)

@@ -54,7 +54,7 @@ internal sealed class RecordDeserializer(ConsoleSchemas schemas)
                     .Append((LatestSchema, "schema, without id"))
             )
                 html.Write($"<option value=\"{name}\"{new Flag("selected", page[field] == name)}>{title}</option>");
-            html.Write($"</select></label>");
+            html.Write($"</select>{html.MistakeIn(field)}</label>");
         }
     }
 
@@ -102,12 +102,16 @@ internal sealed class RecordDeserializer(ConsoleSchemas schemas)
         if (PlainFormats.All.TryGetValue(name, out (string, Func<NullableBytes, DecodedPart> Decode) format))
             return format.Decode;
         if (name != LatestSchema)
-            throw new PageException(
-                400,
+            throw PageRequest.Mistake(
+                field,
                 $"{field} has to be one of {string.Join(", ", PlainFormats.All.Keys)} or {LatestSchema}, not '{name}'."
             );
         RegisteredSchema schema = (await page.Schemas.FindLatestAsync(subject))[0]
-            ?? throw new PageException(404, $"There is no subject '{subject}', with whose latest schema data without an id is decoded.");
+            ?? throw PageRequest.Mistake(
+                field,
+                $"There is no subject '{subject}', with whose latest schema data without an id is decoded.",
+                404
+            );
         return data => page.Schemas.Decode(schema, data);
     }
 }

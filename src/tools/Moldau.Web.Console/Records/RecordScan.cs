@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
@@ -32,6 +33,7 @@ internal sealed class RecordScan : IAsyncDisposable
     private readonly ColdRanges cold;
     private readonly TailConnections? connections;
     private readonly int? borrowed;
+    private readonly long begunAt;
 
     // The records between the two are left to read.
     private readonly Dictionary<TopicPartition, (long From, long To)> left = [];
@@ -40,9 +42,13 @@ internal sealed class RecordScan : IAsyncDisposable
     private readonly OrderedDictionary<TopicPartition, ErrorCode> unread = [];
     private readonly IReadOnlyList<FieldColumn> columns;
 
-    private RecordScan(ScanOptions options, ColdRanges cold)
+    // The latest range of each partition. Its selected records wait until the other partitions have been read as far in time.
+    private readonly Dictionary<TopicPartition, RangeRecords> latest = [];
+
+    private RecordScan(ScanOptions options, ColdRanges cold, long begunAt)
     {
         this.cold = cold;
+        this.begunAt = begunAt;
         (cluster, lookups, Deserializer) = (options.Reader, options.Cluster, options.Deserializer);
         (isBackwards, showsUncommitted, columns) = (options.IsBackwards, options.ShowsUncommitted, options.Columns);
         pace = new SearchPace(cluster);
@@ -76,6 +82,9 @@ internal sealed class RecordScan : IAsyncDisposable
     /// <summary>Gets the offsets that are left to read in the partitions that answer.</summary>
     public long Readable => left.Where(each => IsOpen(each.Key)).Sum(static each => each.Value.To - each.Value.From);
 
+    /// <summary>Gets the number of selected records that were not returned, because another partition may have some before them.</summary>
+    public int Waiting => latest.Values.Sum(static range => range.Count);
+
     /// <summary>Gets the partitions that do not answer, in the order in which they were left out.</summary>
     public IReadOnlyList<int> Unread => [.. unread.Keys.Select(static each => each.Partition)];
 
@@ -99,6 +108,7 @@ internal sealed class RecordScan : IAsyncDisposable
         Func<TopicPartition, (long First, long End), (long From, long To)> select
     )
     {
+        long begunAt = options.Cluster.Time.GetTimestamp();
         PartitionAdmin logs = options.Cluster.Admin.Partitions;
         CancellationToken cancellation = options.Cluster.Cancellation;
         Task<IReadOnlyList<ListedOffset>> firsts = logs.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation: cancellation);
@@ -111,7 +121,7 @@ internal sealed class RecordScan : IAsyncDisposable
         Dictionary<TopicPartition, ListedOffset> ends = (
             await logs.ListOffsetsAsync(partitions, OffsetSpec.Latest, options.Ends, cancellation)
         ).ToDictionary(static end => end.Partition);
-        var scan = new RecordScan(options, new ColdRanges(await localStarts));
+        var scan = new RecordScan(options, new ColdRanges(await localStarts), begunAt);
         foreach (ListedOffset first in await firsts)
         {
             ListedOffset end = ends[first.Partition];
@@ -132,8 +142,7 @@ internal sealed class RecordScan : IAsyncDisposable
     }
 
     /// <summary>Returns the beginning of a sentence about the partitions of <see cref="Unread"/>, with their brokers.</summary>
-    /// <param name="skipped">The number of partitions that have been named before.</param>
-    public string DescribeUnread(int skipped = 0) => Describe([.. unread.Keys.Skip(skipped)]);
+    public string DescribeUnread() => Describe([.. unread.Keys]);
 
     /// <summary>Adds a partition to <see cref="Unread"/>. It is not asked again.</summary>
     public void LeaveOut(TopicPartition partition, ErrorCode reason) => unread[partition] = reason;
@@ -145,7 +154,7 @@ internal sealed class RecordScan : IAsyncDisposable
         LeaveOut(partition, ErrorCode.RequestTimedOut);
     }
 
-    /// <summary>Reads growing ranges of all partitions, and returns the selected records of each, in the order of the scan.</summary>
+    /// <summary>Reads growing ranges of all partitions, and returns the selected records as soon as their place in the order is known.</summary>
     /// <param name="filter">Selects records.</param>
     /// <param name="limit">The maximum number of records.</param>
     /// <param name="time">The time after which no further range is begun.</param>
@@ -161,6 +170,9 @@ internal sealed class RecordScan : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns records that are <see cref="Waiting"/>, for a caller that does not continue the scan.</summary>
+    public IReadOnlyList<FoundRecord> TakeWaiting(int limit) => Merge(limit, waitsForOthers: false);
+
     /// <summary>Reads everything that is left, each partition from its oldest record on.</summary>
     /// <param name="filter">Selects records.</param>
     /// <param name="take">Takes each selected record.</param>
@@ -175,7 +187,7 @@ internal sealed class RecordScan : IAsyncDisposable
 
         foreach (TopicPartition empty in left.Keys.Except(ends.Keys))
             consumer.Pause(empty);
-        await ReadAsync(ends, filter, take);
+        await ReadAsync(ends, filter, static _ => { }, take);
     }
 
     /// <summary>Reads the record at an offset, with the state of its transaction. Returns null if it does not exist any more.</summary>
@@ -226,19 +238,22 @@ internal sealed class RecordScan : IAsyncDisposable
     private string Describe(TopicPartition[] partitions) =>
         string.Join(". ", partitions.GroupBy(cold.IsMissed).Select(same => Describe([.. same], isCold: same.Key)));
 
-    // Without a leader, a partition waits for its replicas.
+    // Without a leader, a partition waits for those of its replicas that are down. One that runs is not to blame.
     private string Describe(TopicPartition[] partitions, bool isCold)
     {
+        ClusterSnapshot known = lookups.Client.Snapshot;
+        IReadOnlyList<int> silent = lookups.Client.Cluster.Links.SilentSince(begunAt);
+        bool IsDown(int broker) => known.Broker(broker) is null || silent.Contains(broker);
         int[] brokers =
         [
             .. partitions
-                .Select(lookups.Client.Snapshot.Partition)
-                .SelectMany(static each => each is { LeaderId: >= 0 } ? [each.LeaderId] : each?.Replicas ?? [])
+                .Select(known.Partition)
+                .SelectMany(each => each is { LeaderId: >= 0 } ? [each.LeaderId] : each?.Replicas.Where(IsDown) ?? [])
                 .Distinct()
                 .Order(),
         ];
         string numbers = string.Join(", ", partitions.Select(static each => each.Partition).Order()),
-            where = brokers.Length == 0 ? "" : $" (broker {string.Join(", ", brokers)})";
+            where = brokers.Length == 0 ? " (no leader)" : $" (broker {string.Join(", ", brokers)})";
         if (isCold)
             return $"The object store does not answer for the older records of partition{(partitions.Length == 1 ? "" : "s")} "
                 + $"{numbers}{where}";
@@ -252,11 +267,17 @@ internal sealed class RecordScan : IAsyncDisposable
     {
         bool wasStoreSilent = cold.IsStoreSilent;
         Dictionary<TopicPartition, RangeRecords> ranges = SeekRanges(span, limit);
-        await ReadAsync(ranges.ToDictionary(static each => each.Key, static each => each.Value.End), filter, record =>
-        {
-            ranges[record.Partition].Add(FoundRecord.Of(record, columns));
-            return Task.CompletedTask;
-        });
+        skipper.Kept = left.Count > 1 ? [.. ranges.Values.Select(static range => range.Last).Order()] : [];
+        await ReadAsync(
+            ranges.ToDictionary(static each => each.Key, static each => each.Value.End),
+            filter,
+            record => ranges[record.Partition].See(record.TimestampMs),
+            record =>
+            {
+                ranges[record.Partition].Add(FoundRecord.Of(record, columns));
+                return Task.CompletedTask;
+            }
+        );
         if (cold.IsStoreSilent && !wasStoreSilent)
         {
             // Once more, for what those partitions have on the disks.
@@ -268,22 +289,31 @@ internal sealed class RecordScan : IAsyncDisposable
         // The part of a range that has arrived is dropped: backwards, the missing records come before it.
         foreach (TopicPartition partition in unread.Keys)
             ranges.Remove(partition);
-        List<FoundRecord> found = Merge(ranges, limit);
         foreach ((TopicPartition partition, RangeRecords range) in ranges)
         {
-            left[partition] = isBackwards ? (left[partition].From, range.Next) : (range.Next, left[partition].To);
+            latest[partition] = range;
+            Advance(partition);
             if (cold.IsMissed(partition))
                 LeaveOutCold(partition);
         }
 
-        return found;
+        return Merge(limit, waitsForOthers: true);
     }
+
+    private void Advance(TopicPartition partition) =>
+        left[partition] = isBackwards ? (left[partition].From, latest[partition].Next) : (latest[partition].Next, left[partition].To);
 
     private Dictionary<TopicPartition, RangeRecords> SeekRanges(long span, int limit)
     {
         Dictionary<TopicPartition, RangeRecords> ranges = [];
         foreach ((TopicPartition partition, (long from, long to)) in left)
         {
+            if (latest.GetValueOrDefault(partition)?.Head is not null)
+            {
+                consumer.Pause(partition);
+                continue;
+            }
+
             (long begin, long end) = isBackwards ? (Math.Max(from, to - span), to) : (from, Math.Min(to, from + span));
             if (IsOpen(partition) && cold.IsStoreSilent && begin < cold.LocalStartOf(partition))
             {
@@ -308,8 +338,13 @@ internal sealed class RecordScan : IAsyncDisposable
         return ranges;
     }
 
-    // Takes the selected records before an end of each partition.
-    private async Task ReadAsync(Dictionary<TopicPartition, long> ends, ContentFilter filter, Func<PrintedRecord, Task> take)
+    // Sees the records before an end of each partition, unless their batch is skipped, and takes the selected ones.
+    private async Task ReadAsync(
+        Dictionary<TopicPartition, long> ends,
+        ContentFilter filter,
+        Action<ConsumedRecord> see,
+        Func<PrintedRecord, Task> take
+    )
     {
         // Once is enough: the records before the ends were written before the scan began, and their schemas before them.
         Deserializer.OnFetched();
@@ -326,6 +361,7 @@ internal sealed class RecordScan : IAsyncDisposable
             {
                 if (record.Offset >= ends.GetValueOrDefault(record.Partition))
                     continue;
+                see(record);
                 if (await SelectAsync(record, filter) is { } selected)
                     await take(selected);
             }
@@ -364,24 +400,31 @@ internal sealed class RecordScan : IAsyncDisposable
         skipper.HasSeenTransaction ? transactions.StateOfAsync(record.Partition, record.Offset) : default;
 
     // The records of a partition stay in the order of their offsets, so that the next range has all that do not fit in here.
-    private List<FoundRecord> Merge(Dictionary<TopicPartition, RangeRecords> ranges, int limit)
+    private List<FoundRecord> Merge(int limit, bool waitsForOthers)
     {
-        var heads = new PriorityQueue<RangeRecords, long>();
-        foreach (RangeRecords range in ranges.Values)
-            Offer(range);
+        // A partition without a selected record takes part with the time that it has reached, and ends the merge there.
+        var heads = new PriorityQueue<TopicPartition, (long Rank, bool IsUnread)>();
+        foreach (TopicPartition partition in latest.Keys)
+            Offer(partition);
         List<FoundRecord> found = [];
-        while (found.Count < limit && heads.TryDequeue(out RangeRecords? range, out _))
+        while (found.Count < limit && heads.TryDequeue(out TopicPartition partition, out var place) && !place.IsUnread)
         {
-            found.Add(range.Take());
-            Offer(range);
+            found.Add(latest[partition].Take());
+            Advance(partition);
+            Offer(partition);
         }
 
         return found;
 
-        void Offer(RangeRecords range)
+        void Offer(TopicPartition partition)
         {
+            RangeRecords range = latest[partition];
             if (range.Head is { } head)
-                heads.Enqueue(range, isBackwards ? -head.TimestampMs : head.TimestampMs);
+                heads.Enqueue(partition, (RankOf(head.TimestampMs), false));
+            else if (waitsForOthers && IsOpen(partition))
+                heads.Enqueue(partition, (range.ReachedMs is { } reached ? RankOf(reached) : long.MinValue, true));
         }
+
+        long RankOf(long timestampMs) => isBackwards ? -timestampMs : timestampMs;
     }
 }

@@ -116,7 +116,10 @@ internal sealed class ConsoleSchemas
             (string found, int version) = (await registry.UsesAsync(id, subject))
                 .OrderBy(use => use.Subject != subject)
                 .FirstOrDefault(("", 0));
-            return found.Length == 0 ? $"schema {id}" : $"schema {id}, version {version} of {found}";
+            if (found.Length == 0)
+                return $"schema {id}";
+            bool isLive = (await registry.LiveVersionsAsync(found)).Contains(version);
+            return $"schema {id}, version {version} of {found}{(isLive ? "" : " (deleted)")}";
         }
         catch (KafkaException)
         {

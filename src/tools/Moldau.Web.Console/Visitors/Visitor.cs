@@ -6,6 +6,7 @@ using Moldau.Client.Producing;
 using Moldau.Operations;
 using Moldau.Operations.Tables;
 using Moldau.Runtime;
+using Moldau.Web.Forms;
 using Moldau.Web.Records;
 using Moldau.Web.Schemas;
 
@@ -33,7 +34,8 @@ internal sealed class Visitor : IClusterUser
         promptCluster,
         doctorCluster;
     private readonly Lazy<ConsoleSchemas> schemas;
-    private readonly Lazy<Producer> producer;
+    private readonly Lazy<Producer> producer,
+        formProducer;
 
     /// <summary>Initializes a visitor.</summary>
     /// <param name="user">The name with which he has logged in; null where there are no logins.</param>
@@ -54,6 +56,8 @@ internal sealed class Visitor : IClusterUser
         Checkup = new Checkup(doctorCluster, scheduler);
         FormToken = Secret.New(scheduler);
         producer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing));
+        formProducer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing with { AllowTopicCreation = false }));
+        Submissions = new Submissions(scheduler);
     }
 
     /// <summary>Gets the name with which he has logged in; null where there are no logins.</summary>
@@ -77,8 +81,14 @@ internal sealed class Visitor : IClusterUser
     /// <inheritdoc/>
     public IEnumerable<BrokerEndpoint> KnownBrokers => promptCluster.Client.Snapshot.Brokers.Union(Client.Snapshot.Brokers);
 
-    /// <summary>Gets the producer of his records. It begins with the first one.</summary>
+    /// <summary>Gets the producer of the records that he sends over HTTP. It begins with the first one.</summary>
     public Producer Producer => producer.Value;
+
+    /// <summary>Gets the producer of his forms, which creates no topics.</summary>
+    public Producer FormProducer => formProducer.Value;
+
+    /// <summary>Gets the forms that he has sent.</summary>
+    public Submissions Submissions { get; }
 
     /// <summary>Gets the connections of <see cref="PromptCluster"/> that his live tails keep between their polls.</summary>
     public TailConnections Tails { get; } = new();
@@ -99,11 +109,13 @@ internal sealed class Visitor : IClusterUser
     public bool HasSent(string token) =>
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(FormToken));
 
-    /// <summary>Closes the producer and the clients.</summary>
+    /// <summary>Closes the producers and the clients.</summary>
     public async ValueTask DisposeAsync()
     {
         if (producer.IsValueCreated)
             await producer.Value.DisposeAsync();
+        if (formProducer.IsValueCreated)
+            await formProducer.Value.DisposeAsync();
         await cluster.DisposeAsync();
         await promptCluster.DisposeAsync();
         await doctorCluster.DisposeAsync();

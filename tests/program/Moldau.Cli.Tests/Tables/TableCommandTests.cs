@@ -281,7 +281,7 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
             bob = new(node.ConsoleUrl, "bob");
         await admin.LogInAsync(TablesNode.Password);
         await bob.LogInAsync(TablesNode.Password);
-        Assert.Contains("action=\"pause-table\"", await bob.PageAsync($"table?name={topic}"), StringComparison.Ordinal);
+        Assert.Contains("action=\"pause-table?", await bob.PageAsync($"table?name={topic}"), StringComparison.Ordinal);
         foreach (string action in new[] { "pause-table", "resume-table", "retry-table" })
             Assert.Equal(HttpStatusCode.Forbidden, (await bob.ActAsync(action, ("name", topic))).Status);
 

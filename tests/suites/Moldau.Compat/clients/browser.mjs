@@ -63,10 +63,11 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
   for (const action of look.name === 'light' ? wanted.actions ?? [] : []) {
     place = action.form
     await page.goto(url + action.page)
-    const form = page.locator(`form[action="${action.form}"]`).first()
-    await page.locator(`[popovertarget="${await page.locator('[popover]', { has: form }).getAttribute('id')}"]`).first().click()
+    const form = page.locator(`form[action="${action.form}"], form[action^="${action.form}?"]`).first()
+    await page.locator(`[commandfor="${await page.locator('dialog', { has: form }).getAttribute('id')}"]`).first().click()
     for (const [name, value] of Object.entries(action.fields)) await form.locator(`[name="${name}"]`).fill(value)
-    await form.locator('button').click()
+    await form.locator('button.primary').click()
+    await page.locator('#outcome, dialog [role=alert]').waitFor()
     await check(action.shows)
   }
 

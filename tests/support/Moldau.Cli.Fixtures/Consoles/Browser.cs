@@ -61,12 +61,9 @@ internal sealed partial class Browser : IDisposable
     public async Task<(HttpStatusCode Status, string Page)> ActAsync(string action, params (string Name, string Value)[] fields)
     {
         (HttpStatusCode status, string page) = await ProposeAsync(action, fields);
-        if (status != HttpStatusCode.Conflict || !page.Contains("name=\"accepted\"", StringComparison.Ordinal))
-            return (status, page);
-        IEnumerable<(string, string)> hidden = HiddenField()
-            .Matches(page)
-            .Select(static field => (field.Groups[1].Value, WebUtility.HtmlDecode(field.Groups[2].Value)));
-        return await SendAsync(action, [.. hidden, .. fields.Where(static field => field.Name == "password")]);
+        return Consent().Match(page) is { Success: true } consent
+            ? await ProposeAsync(action, [.. fields, ("accepted", consent.Groups[1].Value)])
+            : (status, page);
     }
 
     /// <summary>Sends a form with the secret of a page once. The answer may be its warnings.</summary>
@@ -94,6 +91,6 @@ internal sealed partial class Browser : IDisposable
     [GeneratedRegex("name=\"token\" value=\"([0-9a-f]+)\"")]
     private static partial Regex Token();
 
-    [GeneratedRegex("type=\"hidden\" name=\"([^\"]+)\" value=\"([^\"]*)\"")]
-    private static partial Regex HiddenField();
+    [GeneratedRegex("name=\"accepted\" value=\"([0-9a-f]+)\"")]
+    private static partial Regex Consent();
 }

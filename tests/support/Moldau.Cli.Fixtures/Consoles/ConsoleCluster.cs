@@ -4,6 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
+using Moldau.Protocol;
 using Moldau.Runtime;
 using Moldau.Testing;
 using Moldau.Web;
@@ -63,6 +64,23 @@ internal sealed class ConsoleCluster : IAsyncDisposable
         var registry = new SchemaRegistryOptions { Addresses = [new Uri(kafka.SchemaRegistryUrl)] };
         return new ConsoleCluster(kafka, new ConsoleOptions { Registry = RegistryRoute.To(registry) });
     }
+
+    /// <summary>Starts a node with an authorizer and a registry, whose console acts as a super user.</summary>
+    public static async Task<ConsoleCluster> StartWithEverythingAsync(ConsoleOptions options)
+    {
+        Dictionary<string, string> configuration = new()
+        {
+            ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            ["super.users"] = "User:ANONYMOUS",
+        };
+        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { SchemaRegistry = true, Configuration = configuration });
+        var registry = new SchemaRegistryOptions { Addresses = [new Uri(kafka.SchemaRegistryUrl)] };
+        return new ConsoleCluster(kafka, options with { Registry = RegistryRoute.To(registry) });
+    }
+
+    /// <summary>Commits an offset of partition 0, which creates the group.</summary>
+    public Task CommitAsync(string group, string topic, long offset) =>
+        Kafka.Client.Admin.Groups.AlterOffsetsAsync(group, [new CommittedOffset(new TopicPartition(topic, 0), offset)], Cancellation);
 
     /// <summary>Creates a topic with the replicas of each partition.</summary>
     public async Task CreateAsync(string topic, params int[][] replicas) =>

@@ -29,6 +29,34 @@ internal static partial class PageText
         return WebUtility.HtmlDecode(link.Groups[1].Value);
     }
 
+    /// <summary>Returns the address of the first form with a path, which has its subjects.</summary>
+    public static string FormAt(string page, string path)
+    {
+        Match form = Regex.Match(page, $"method=\"post\" action=\"({Regex.Escape(path)}(?:\\?[^\"]*)?)\"");
+        Assert.True(form.Success, $"there is no form '{path}':\n{page}");
+        return WebUtility.HtmlDecode(form.Groups[1].Value);
+    }
+
+    /// <summary>Returns the value of the first input with a name.</summary>
+    public static string ValueOf(string page, string name) =>
+        WebUtility.HtmlDecode(Regex.Match(page, $"<input[^>]* name=\"{Regex.Escape(name)}\"[^>]* value=\"([^\"]*)\"").Groups[1].Value);
+
+    /// <summary>Returns the name of the field beside which a mistake stands, and its text; empty texts if there is none.</summary>
+    public static (string Field, string Message) Mistake(string page)
+    {
+        Match found = Problem().Match(page);
+        return (found.Groups[1].Value, Of(found.Groups[2].Value));
+    }
+
+    /// <summary>Returns what the form has done that has led to a page; empty if none has.</summary>
+    public static string Outcome(string page) => Of(OutcomeBlock().Match(page).Value);
+
+    [GeneratedRegex("name=\"([^\"]+)\"(?:(?!<label| name=).)*?<span class=\"problem\"[^>]*>(.*?)</span>", RegexOptions.Singleline)]
+    private static partial Regex Problem();
+
+    [GeneratedRegex("<div id=\"outcome\".*?</div>", RegexOptions.Singleline)]
+    private static partial Regex OutcomeBlock();
+
     [GeneratedRegex("<[^>]*>")]
     private static partial Regex Tag();
 

@@ -45,7 +45,7 @@ internal static class ConsoleKeys
         "moldau.console.connect.url",
         Low(
             ReadOnly,
-            "The address of a Connect worker, which may contain `USER:PASSWORD@`. Each user of the web console then sees the status of its connectors."
+            "The address of a Connect worker, which may contain `USER:PASSWORD@`. Users of the web console then see its connectors with Describe on the cluster, and pause, resume and restart them with Alter."
         )
     );
 

@@ -2,8 +2,9 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Moldau.Schemas;
 
-namespace Moldau.Web.Records;
+namespace Moldau.Operations.Records;
 
 /// <summary>Looks at a field, and returns whether the search ends there. If it goes on, the reader must be at the field's last token.</summary>
 /// <param name="reader">The reader, at the first token of the field's value.</param>
@@ -49,6 +50,9 @@ internal sealed partial class FieldPath
     /// <summary>Returns whether data begins as an object or array does. That rules out most other data without the cost of an exception.</summary>
     public static bool MayHaveFields(ReadOnlySpan<byte> data) => data.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..];
 
+    /// <summary>Returns a text as a JSON string.</summary>
+    public static string Quote(string text) => $"\"{JsonEncodedText.Encode(text, ReadableJsonEncoder.Instance)}\"";
+
     /// <summary>Returns the text of a JSON string.</summary>
     /// <exception cref="FormatException">The string is invalid. The message is that string.</exception>
     public static string Unquote(string json)
@@ -67,7 +71,7 @@ internal sealed partial class FieldPath
     /// <param name="parent">The path of its object; empty for the value itself.</param>
     /// <param name="name">The name of the property.</param>
     public static string Join(string parent, string name) =>
-        !PlainName().IsMatch(name) ? $"{parent}[\"{JsonEncodedText.Encode(name, Moldau.Schemas.ReadableJsonEncoder.Instance)}\"]"
+        !PlainName().IsMatch(name) ? $"{parent}[{Quote(name)}]"
         : parent.Length > 0 ? $"{parent}.{name}"
         : name is "key" or "value" or "$" ? $"value.{name}"
         : name;

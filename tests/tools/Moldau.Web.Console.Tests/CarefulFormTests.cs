@@ -1,0 +1,270 @@
+using System.Net;
+using System.Text;
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Operations.Formats;
+using Moldau.Protocol;
+using Moldau.Security;
+
+namespace Moldau.Web.Tests;
+
+/// <summary>Sends forms that could change more than was meant, or something else.</summary>
+public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixture<CarefulFormTests.Scene>
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private Browser Browser => scene.Cluster.Browser;
+
+    private AdminClient Admin => scene.Cluster.Kafka.Client.Admin;
+
+    [Theory]
+    [InlineData("retention.ms", "1h", "retention.ms=3600000 deletes about 6 of the 10 records of")]
+    [InlineData("retention.bytes", "1", "retention.bytes=1 deletes about 10 of the 10 records of")]
+    [InlineData("cleanup.policy", "compact", "that deletes 7 of the 10 records of")]
+    [InlineData("cleanup.policy", "compact, delete", "that deletes 7 of the 10 records of")]
+    public async Task A_config_that_deletes_records_is_set_only_after_an_estimate(string key, string value, string estimate)
+    {
+        string topic = await FillAsync();
+
+        (HttpStatusCode status, string page) = await Browser.ProposeAsync(
+            "set-topic",
+            ("topic", topic),
+            ("setting", key),
+            ("value", value)
+        );
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains($"{estimate} {topic}", page, StringComparison.Ordinal);
+        IReadOnlyList<ConfigEntry> configs = await Admin.Configs.DescribeAsync(
+            new(ConfigResourceType.Topic, topic),
+            cancellation: Cancellation
+        );
+        Assert.NotEqual(ConfigSource.DynamicTopic, configs.Single(each => each.Name == key).Source);
+    }
+
+    [Fact]
+    public async Task A_retention_that_deletes_nothing_needs_no_consent_and_consent_covers_only_its_value()
+    {
+        string topic = await FillAsync();
+        (string, string)[] form = [("topic", topic), ("setting", "retention.ms")];
+        Assert.Equal(HttpStatusCode.OK, (await Browser.ProposeAsync("set-topic", [.. form, ("value", "3d")])).Status);
+        string asked = (await Browser.ProposeAsync("set-topic", [.. form, ("value", "1h")])).Page,
+            consent = asked.Split("name=\"accepted\" value=\"")[1].Split('"')[0];
+
+        Assert.Equal(
+            HttpStatusCode.Conflict,
+            (await Browser.ProposeAsync("set-topic", [.. form, ("value", "1s"), ("accepted", consent)])).Status
+        );
+    }
+
+    [Theory]
+    [InlineData(" ", "␣")]
+    [InlineData("\r", "␍")]
+    [InlineData("\r\n", "␍␊")]
+    [InlineData("\u0001", "␁")]
+    public async Task A_group_whose_name_ends_invisibly_is_not_taken_for_its_neighbour(string end, string sign)
+    {
+        string topic = await FillAsync(),
+            group = MoldauCli.NewName("shipping");
+        await scene.Cluster.CommitAsync(group, topic, 1);
+        await scene.Cluster.CommitAsync(group + end, topic, 2);
+
+        string page = await Browser.PageAsync(PageText.LinkTo(await Browser.PageAsync("groups"), group + sign));
+        await Browser.ActAsync(PageText.FormAt(page, "delete-group"), ("confirmed", group));
+
+        Assert.Equal("2", PageText.Rows(page)[0][2]);
+        Assert.Equal(
+            [group],
+            (await Admin.Groups.ListAsync(Cancellation)).Select(static each => each.Id).Where(id => id.TrimEnd(end.ToCharArray()) == group)
+        );
+    }
+
+    [Fact]
+    public async Task A_reset_to_the_future_shows_the_time_and_the_skipped_records()
+    {
+        string topic = await FillAsync(),
+            group = MoldauCli.NewName("behind");
+        await scene.Cluster.CommitAsync(group, topic, 3);
+
+        string page = (await Browser.ActAsync("reset-group", ("id", group), ("to", "2999-01-31 12:00"))).Page;
+
+        Assert.Contains("2999-01-31 12:00:00.000 UTC has not come yet", page, StringComparison.Ordinal);
+        Assert.Equal([topic, "0", "3", "10", "7", "0"], Assert.Single(PageText.Rows(page)));
+        await scene.Cluster.CommitAsync(group, topic, 4);
+        Assert.Contains(
+            "changed since the preview",
+            (await Browser.ActAsync("move-group", ("id", group), ("offsets", PageText.ValueOf(page, "offsets")))).Page,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("Bob")]
+    [InlineData("User:bob")]
+    [InlineData("bob ")]
+    public async Task Deleting_a_user_under_another_spelling_is_refused(string name)
+    {
+        await Browser.ActAsync("add-user", ("user", "bob"), ("password", "secret"));
+
+        (HttpStatusCode status, string page) = await Browser.ActAsync("delete-user", ("user", name), ("confirmed", name));
+
+        Assert.Equal(HttpStatusCode.NotFound, status);
+        Assert.Contains("Is 'bob' meant?", PageText.Mistake(page).Message, StringComparison.Ordinal);
+        Assert.Contains(await Admin.ScramUsers.ListAsync(Cancellation), static each => each.User == "bob");
+    }
+
+    [Theory]
+    [InlineData("user")]
+    [InlineData("client-id")]
+    public async Task A_quota_is_typed_as_the_page_shows_it(string field)
+    {
+        (string, string)[] form = [(field, "<default>"), ("quota", "consumer_byte_rate")];
+
+        await Browser.ActAsync("set-quota", [.. form, ("limit", "100M")]);
+        Assert.Null(Assert.Single(Assert.Single(await Admin.Quotas.ListAsync(Cancellation)).Entity).Name);
+
+        await Browser.ActAsync("set-quota", [.. form, ("limit", "none")]);
+        Assert.Empty(await Admin.Quotas.ListAsync(Cancellation));
+    }
+
+    [Fact]
+    public async Task Removing_the_ACL_of_a_name_with_an_asterisk_leaves_that_of_the_prefix()
+    {
+        AclEntry literal = new(ResourceType.Group, "team*", "User:starred", AclOperation.Read),
+            prefixed = literal with { ResourceName = "team", Pattern = PatternType.Prefixed };
+        await Admin.Acls.CreateAsync([prefixed, literal], Cancellation);
+
+        await Browser.ActAsync("delete-permission", Actions.AclActions.SubjectsOf(literal));
+
+        Assert.Equal([prefixed], await Admin.Acls.DescribeAsync(new AclFilter { Principal = "User:starred" }, Cancellation));
+    }
+
+    [Fact]
+    public async Task The_page_of_a_topic_does_not_change_a_later_topic_of_its_name()
+    {
+        string topic = await FillAsync(),
+            page = await Browser.PageAsync($"topic?name={topic}");
+        await Browser.ActAsync("write-record", ("topic", topic), ("value", "1"));
+        await Browser.ActAsync("delete-topic", ("topic", topic), ("confirmed", topic));
+        Assert.Equal(HttpStatusCode.OK, (await Browser.ActAsync("create-topic", ("name", topic))).Status);
+
+        Assert.Equal(HttpStatusCode.Conflict, (await Browser.ActAsync(PageText.FormAt(page, "delete-topic"), ("confirmed", topic))).Status);
+        Assert.Contains(
+            "at offset 0",
+            (await Browser.ActAsync("write-record", ("topic", topic), ("value", "2"))).Page,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_topic_is_emptied_after_an_estimate()
+    {
+        string topic = await FillAsync();
+        (string, string)[] form = [("topic", topic), ("confirmed", topic)];
+
+        Assert.Contains(
+            "this deletes 6 records",
+            (await Browser.ProposeAsync("trim-topic", [.. form, ("before", "-1h")])).Page,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "Deleted 10 records",
+            (await Browser.ActAsync("trim-topic", [.. form, ("before", "end")])).Page,
+            StringComparison.Ordinal
+        );
+
+        Assert.Empty(PageText.Rows(await Browser.PageAsync($"records?topic={topic}")));
+    }
+
+    [Fact]
+    public async Task The_form_takes_a_record_of_the_size_that_its_topic_takes()
+    {
+        string topic = MoldauCli.NewName("large");
+        await Browser.ActAsync("create-topic", ("name", topic), ("settings", "max.message.bytes=3M"));
+        string address = PageText.FormAt(await Browser.PageAsync($"topic?name={topic}"), "write-record");
+
+        Assert.Equal(HttpStatusCode.OK, (await Browser.ActAsync(address, ("value", new string('"', 3_000_000)))).Status);
+        (string field, string message) = PageText.Mistake((await Browser.ActAsync(address, ("value", new string('x', 3_200_000)))).Page);
+
+        Assert.Equal("value", field);
+        Assert.Contains("too large", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_incompatible_schema_is_explained_in_words_and_a_deleted_version_is_marked()
+    {
+        Task<(HttpStatusCode Status, string Page)> RegisterAsync(string type) =>
+            Browser.ActAsync("register-schema", ("subject", "a-value"), ("type", "Avro"), ("schema", $"\"{type}\""));
+        await RegisterAsync("int");
+        await RegisterAsync("long");
+
+        (string field, string message) = PageText.Mistake((await RegisterAsync("string")).Page);
+        await Browser.ActAsync("delete-schema", ("subject", "a-value"), ("version", "1"), ("confirmed", "a-value"));
+
+        Assert.Equal("schema", field);
+        Assert.DoesNotContain("errorType", message, StringComparison.Ordinal);
+        Assert.Contains(">1 (deleted)</option>", await Browser.PageAsync("schema?subject=a-value"), StringComparison.Ordinal);
+        string deleted = await Browser.PageAsync("schema?subject=a-value&version=1");
+        Assert.Contains("This version is deleted", deleted, StringComparison.Ordinal);
+        Assert.DoesNotContain("delete-schema", deleted, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_share_group_leads_to_its_dead_letters()
+    {
+        string topic = await FillAsync();
+        await Admin.Topics.CreateAsync(
+            [new NewTopic("dlq.jobs", 1) { Configs = new Dictionary<string, string> { ["errors.deadletterqueue.group.enable"] = "true" } }],
+            cancellation: Cancellation
+        );
+        await Admin.ShareGroups.AlterOffsetsAsync("workers", [new ShareGroupOffset(new TopicPartition(topic, 0), 0)], Cancellation);
+        await Admin.Configs.AlterAsync(
+            new(ConfigResourceType.Group, "workers"),
+            [new("errors.deadletterqueue.topic.name", ConfigOperation.Set, "dlq.jobs")],
+            cancellation: Cancellation
+        );
+
+        string page = await Browser.UntilAsync("group?id=workers", "Dead letters in");
+
+        Assert.Equal("records?topic=dlq.jobs&q=workers", PageText.LinkTo(page, "Dead letters in dlq.jobs"));
+    }
+
+    [Theory]
+    [InlineData("retention.ms=3d", "retention.ms=259200000")]
+    [InlineData("a.ms=1h30m, b.ms=500ms,c.ms=-1 d.ms=10M", "a.ms=5400000 b.ms=500 c.ms=-1 d.ms=10M")]
+    [InlineData("cleanup.policy=compact,delete,segment.bytes=10M,", "cleanup.policy=compact,delete segment.bytes=10485760")]
+    [InlineData("leader.replication.throttled.replicas=0:1,1:2", "leader.replication.throttled.replicas=0:1,1:2")]
+    public void Configs_have_lists_and_units(string typed, string parsed) =>
+        Assert.Equal(
+            parsed,
+            string.Join(' ', KeyValueParser.ParseConfigs("", KeyValueParser.Split(typed)).Select(static each => $"{each.Key}={each.Value}"))
+        );
+
+    // Ten records with three keys, of which the first six are two hours old.
+    private async Task<string> FillAsync()
+    {
+        string topic = MoldauCli.NewName("orders");
+        await scene.Cluster.Kafka.CreateTopicAsync(topic);
+        await using var producer = new Producer(scene.Cluster.Kafka.Client);
+        for (int i = 0; i < 10; i++)
+        {
+            DateTimeOffset time = TimeProvider.System.GetUtcNow().AddHours(i < 6 ? -2 : 0);
+            await producer.ProduceAsync(
+                new ProducerRecord(topic, Encoding.UTF8.GetBytes($"{i % 3}"), "an order"u8.ToArray()) { Timestamp = time },
+                Cancellation
+            );
+        }
+
+        return topic;
+    }
+
+    /// <summary>Runs one cluster for all tests of the class.</summary>
+    public sealed class Scene : IAsyncLifetime
+    {
+        internal ConsoleCluster Cluster { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync() => Cluster = await ConsoleCluster.StartWithEverythingAsync(new ConsoleOptions());
+
+        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    }
+}

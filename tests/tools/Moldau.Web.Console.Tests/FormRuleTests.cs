@@ -1,0 +1,203 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Moldau.Client.Admin;
+using Moldau.Web.Forms;
+
+namespace Moldau.Web.Tests;
+
+/// <summary>Goes through all forms of the console, in the order of an operator's day, for the rules that each has to follow.</summary>
+public sealed partial class FormRuleTests
+{
+    private const string Schema = """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}""";
+
+    // These need a table worker or a second cluster. TableCommandTests and the tests of mirrors make their changes.
+    private static readonly string[] WithoutSubject = ["pause-table", "resume-table", "retry-table", "pause-mirror", "resume-mirror"];
+
+    private static readonly string Connector = $"connector?name={Uri.EscapeDataString(JavaWorker.Name)}";
+
+    private static readonly Step[] Day =
+    [
+        new(
+            "topics",
+            "create-topic",
+            "name=orders|partitions=1|settings=cleanup.policy=compact,delete, retention.ms=3d",
+            "partitions=0",
+            "Topic orders is created"
+        ),
+        new(
+            "topic?name=orders",
+            "write-record",
+            "key=1|value=first\nsecond|headers=a: b",
+            "partition=7",
+            "written to orders-0, at offset 0"
+        ),
+        new(
+            "record?topic=orders&partition=0&offset=0",
+            "copy-record",
+            "target=orders",
+            "target=ordres",
+            "written to orders-0, at offset 1"
+        ),
+        new("topic?name=orders", "set-topic", "setting=segment.bytes|value=10M", "value=much", "segment.bytes of topic orders is 10485760"),
+        new("topic?name=orders", "add-partitions", "partitions=2", "partitions=1", "Topic orders has 2 partitions"),
+        new(
+            "broker?id=1",
+            "set-broker",
+            "setting=log.retention.ms|value=30d|scope=all",
+            "value=long",
+            "log.retention.ms of all brokers is 2592000000"
+        ),
+        new("group?id=billing", "reset-group", "to=end", "to=soon", ""),
+        new("offsets?id=billing&to=end", "move-group", "", null, "Group billing is reset in 1 partition"),
+        new("group?id=billing", "delete-group", "confirmed=billing", "confirmed=Billing", "Group billing is deleted"),
+        new("topic?name=orders", "trim-topic", "before=1|partition=0|confirmed=orders", "before=99", "Deleted 1 record of orders"),
+        new("transactions", "terminate-transaction", "confirmed=slow", "confirmed=fast", "The transaction of slow has ended"),
+        new(
+            "edit-schema",
+            "register-schema",
+            $"subject=a-value|type=Avro|schema={Schema}",
+            "schema={",
+            "a-value has this schema as version 1"
+        ),
+        new("schema?subject=a-value", "set-compatibility", "level=full", "level=some", "The compatibility of a-value is full"),
+        new("schema?subject=a-value", "delete-schema", "confirmed=a-value", "confirmed=a", "Deleted version 1 of a-value"),
+        new("users", "add-user", "user=bob|password=a secret", "user=", "User bob is added, with SCRAM-SHA-512"),
+        new("users", "add-permission", "user=bob|operation=read|resource=topic:orders", "operation=look", "Added: "),
+        new("users", "delete-permission", "", null, "Removed: "),
+        new(
+            "quotas",
+            "set-quota",
+            "client-id=<default>|quota=producer_byte_rate|limit=10M",
+            "limit=fast",
+            "client id <default> is 10,485,760"
+        ),
+        new("quotas", "change-quota", "limit=1M", "limit=-1", "client id <default> is 1,048,576"),
+        new("quotas", "remove-quota", "", null, "client id <default> is not limited"),
+        new("users", "delete-user", "user=bob|confirmed=bob", "confirmed=Bob", "Deleted 1 credential, 0 ACLs and 0 quotas of user bob"),
+        new(Connector, "restart-connector", "only-failed=1", null, "is restarted"),
+        new(Connector, "pause-connector", "", null, "is paused"),
+        new(Connector, "resume-connector", "", null, "is resumed"),
+        new("topic?name=orders", "delete-topic", "confirmed=orders", "confirmed=order", "Topic orders is deleted"),
+    ];
+
+    [Fact]
+    public void Every_form_is_a_part_of_the_day() =>
+        Assert.Equal(
+            ConsolePages.Actions.Values.Select(static form => form.Path).Order(),
+            Day.Select(static step => step.Form).Concat(WithoutSubject).Order()
+        );
+
+    [Fact]
+    public async Task Each_form_keeps_a_mistake_acts_once_reads_its_result_back_and_creates_nothing_that_is_gone()
+    {
+        var worker = new JavaWorker();
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithEverythingAsync(new ConsoleOptions { Connect = worker.Open() });
+        await cluster.Kafka.ProduceAsync("bills", "1", "a bill");
+        await cluster.CommitAsync("billing", "bills", 0);
+        await cluster.Kafka.CreateTopicAsync("payments");
+        await cluster.BeginAsync("slow", "payments", "open");
+        List<(string Address, Dictionary<string, string> Fields)> sent = [];
+        foreach (Step step in Day)
+        {
+            string page = await cluster.Browser.PageAsync(step.Page),
+                address = PageText.FormAt(page, step.Form);
+            string form = page[page.IndexOf($"action=\"{step.Form}", StringComparison.Ordinal)..];
+            Dictionary<string, string> fields = Parse(step.Fields);
+            foreach (string hidden in (string[])["once", "back", "offsets"])
+                fields[hidden] = PageText.ValueOf(form, hidden);
+            if (step.Mistake is not null)
+                await CheckMistakeAsync(cluster.Browser, step, address, fields);
+            await CheckOnceAsync(cluster.Browser, step, address, fields);
+            sent.Add((address, fields));
+        }
+
+        Assert.Equal(["restart", "pause", "resume"], worker.Orders);
+        // The pages of yesterday are still open, and their subjects are gone.
+        string before = await StateAsync(cluster.Kafka.Client.Admin);
+        foreach ((string address, Dictionary<string, string> fields) in sent.Where(static each => IsOfDeletedSubject(each.Address)))
+            await CheckRefusalAsync(cluster.Browser, address, [.. Pairs(fields), ("once", "another page")]);
+        foreach (string path in WithoutSubject)
+            await CheckRefusalAsync(cluster.Browser, path, [("name", "none")]);
+        Assert.Equal(before, await StateAsync(cluster.Kafka.Client.Admin));
+    }
+
+    private static async Task CheckMistakeAsync(Browser browser, Step step, string address, Dictionary<string, string> right)
+    {
+        (string field, string wrong) = Parse(step.Mistake!).Single();
+        Dictionary<string, string> fields = new(right) { [field] = wrong };
+
+        (HttpStatusCode status, string page) = await browser.ActAsync(address, Pairs(fields));
+
+        Assert.True((int)status is >= 400 and < 500, $"{step.Form}: {status}\n{page}");
+        Assert.Equal((step.Form, field), (step.Form, PageText.Mistake(page).Field));
+        Assert.DoesNotMatch(ErrorCode(), PageText.Mistake(page).Message);
+        Assert.Equal(address, PageText.FormAt(page, step.Form));
+        Assert.Equal(step.Page == "edit-schema" ? "schemas" : step.Page, PageText.LinkTo(page, "Cancel"));
+        foreach (Field each in ConsolePages.Actions[$"/{step.Form}"].Fields.Where(each => fields.ContainsKey(each.Name)))
+        {
+            string typed = fields[each.Name];
+            if (each.Kind == FieldKind.Text)
+                Assert.Equal(typed, PageText.ValueOf(page, each.Name));
+            else if (each.Kind == FieldKind.Lines)
+                Assert.Contains($"\n{typed}", PageText.Of(page), StringComparison.Ordinal);
+            else if (each.Kind == FieldKind.Password)
+                Assert.DoesNotContain(typed, page, StringComparison.Ordinal);
+            else if (each.Name != field)
+                Assert.Contains($"value=\"{typed}\" selected", page, StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task CheckOnceAsync(Browser browser, Step step, string address, Dictionary<string, string> fields)
+    {
+        (HttpStatusCode Status, string Page)[] clicks = await Task.WhenAll(
+            browser.ActAsync(address, Pairs(fields)),
+            browser.ActAsync(address, Pairs(fields))
+        );
+        (HttpStatusCode Status, string Page) late = await browser.ActAsync(address, Pairs(fields));
+
+        foreach ((HttpStatusCode status, string page) in clicks.Append(late))
+        {
+            Assert.True(status == HttpStatusCode.OK, $"{step.Form}: {status}\n{page}");
+            Assert.Contains(step.Outcome, PageText.Outcome(page), StringComparison.Ordinal);
+            Assert.DoesNotContain("not confirmed", PageText.Outcome(page), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(step.Outcome.Length > 0, PageText.Outcome(late.Page).Contains("carried out only once", StringComparison.Ordinal));
+    }
+
+    private static async Task CheckRefusalAsync(Browser browser, string address, (string, string)[] fields)
+    {
+        (HttpStatusCode status, string page) = await browser.ActAsync(address, fields);
+
+        Assert.True((int)status >= 400, $"{address}: {status}\n{page}");
+        Assert.DoesNotContain("fault of the console", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch(ErrorCode(), PageText.Of(page));
+    }
+
+    private static bool IsOfDeletedSubject(string address) =>
+        address == "delete-user" || (address.Contains('?', StringComparison.Ordinal) && !Regex.IsMatch(address, "^set-broker|-connector"));
+
+    private static async Task<string> StateAsync(AdminClient admin) =>
+        string.Join(
+            ' ',
+            [
+                .. (await admin.Topics.ListAsync()).Select(static topic => topic.Name).Where(static name => !name.StartsWith('_')).Order(),
+                .. (await admin.Groups.ListAsync()).Select(static group => group.Id),
+                .. (await admin.Quotas.ListAsync()).Select(static quota => string.Join(',', quota.Values)),
+            ]
+        );
+
+    private static Dictionary<string, string> Parse(string fields) =>
+        fields
+            .Split('|', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static each => each.Split('=', 2))
+            .ToDictionary(static pair => pair[0], static pair => pair[1]);
+
+    private static (string, string)[] Pairs(Dictionary<string, string> fields) => [.. fields.Select(static each => (each.Key, each.Value))];
+
+    [GeneratedRegex("[A-Z]{3,}_[A-Z]{2,}|errorType")]
+    private static partial Regex ErrorCode();
+
+    // A form on a page, with what is typed into it, one wrong field, and a part of its outcome.
+    private sealed record Step(string Page, string Form, string Fields, string? Mistake, string Outcome);
+}
