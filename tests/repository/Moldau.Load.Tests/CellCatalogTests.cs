@@ -38,6 +38,7 @@ public sealed class CellCatalogTests
 
     [Theory]
     [InlineData("console")]
+    [InlineData("console-pages")]
     [InlineData("partitions-100k")]
     public void Cells_of_Moldau_alone_are_measured_only_when_named_and_without_the_peer(string name)
     {

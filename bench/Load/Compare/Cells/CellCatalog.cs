@@ -146,6 +146,7 @@ internal static class CellCatalog
         new TlsCell(),
         new SoakCell(),
         new ConsoleCell(),
+        new ConsolePagesCell(),
         .. ClusterCells.All,
     ];
 
