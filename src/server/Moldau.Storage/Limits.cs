@@ -256,6 +256,9 @@ internal static class Limits
     /// <summary>The interval between measurements of a volume that is nearly full.</summary>
     public const long LowVolumeCheckMs = 1000;
 
+    /// <summary>The most segments that are removed while the lock of their log is held once. Each takes about six calls.</summary>
+    public const int SegmentsPerStep = 64;
+
     /// <summary>How long a background job that goes through all logs runs before it lets the urgent ones run.</summary>
     public const long SlowJobPauseMs = 1000;
 

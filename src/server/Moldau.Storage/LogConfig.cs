@@ -35,6 +35,9 @@ public sealed record LogConfig
     /// </summary>
     internal long RollMs => Compact && MaxCompactionLagMs > 0 ? Math.Min(MaxCompactionLagMs, SegmentMs) : SegmentMs;
 
+    /// <summary>Gets whether replaced values have to be removed within <see cref="MaxCompactionLagMs"/>.</summary>
+    public bool HasCompactionDeadline => Compact && MaxCompactionLagMs < long.MaxValue;
+
     /// <summary>Gets who appends as the leader (<c>moldau.write.mode</c>).</summary>
     public WriteMode WriteMode { get; init; }
 

@@ -36,6 +36,7 @@ public sealed class LogStore
         ThreadsPerDirectory = options.ThreadsPerDirectory;
         var retrying = new RetryingFileSystem(ReopeningFileSystem.Over(files, scheduler, logger), scheduler);
         Files = retrying;
+        FileCalls = retrying.Calls;
         Scheduler = GuardedScheduler.Over(scheduler);
         Scheduler.Watch(new GuardedStore(this));
         Logger = logger;
@@ -177,6 +178,8 @@ public sealed class LogStore
     internal GuardedScheduler Scheduler { get; }
 
     internal ILogger Logger { get; }
+
+    internal FileCalls FileCalls { get; }
 
     internal FileHandleCache Handles { get; }
 

@@ -156,9 +156,6 @@ public sealed class PartitionLog
     /// <summary>Gets the number of segments.</summary>
     public int SegmentCount => log.Segments.Length;
 
-    /// <summary>Gets when the last batch was appended; 0 if none was since the log was opened.</summary>
-    public long AppendedMs => log.AppendedMs;
-
     /// <summary>
     /// Gets or sets whether each append requests a flush, the default with <see cref="FlushPolicy.Fsync"/>. Turned off where replication is
     /// the durability.
@@ -441,6 +438,9 @@ public sealed class PartitionLog
 
     /// <summary>Returns the segments in offset order. Takes no lock, and reads no file.</summary>
     public SegmentFacts[] DescribeSegments() => Array.ConvertAll(log.Segments, static segment => segment.Facts);
+
+    /// <summary>Returns how far <c>max.compaction.lag.ms</c> is exceeded; null if it is not. Takes no lock, and reads no file.</summary>
+    public OverdueCompaction? FindOverdueCompaction(long nowMs) => Cleaning.CompactionDeadline.Find(this, nowMs);
 
     /// <summary>Gets the number of producers beyond which a log forgets the oldest.</summary>
     public static int ProducersMax => Limits.ProducersPerPartitionMax;

@@ -20,6 +20,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
     private long bytesRead,
         bytesWritten,
         legacyHorizonMs;
+    private LogSegment[] withAborts = [];
     private SegmentSwap? swap;
     private bool fitsWhole = true;
 
@@ -115,8 +116,12 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
 
     private async Task CollectKeysAsync()
     {
-        await worker.RunBlocking(worker.Keys.Clear);
-        using var scan = new KeyScan(log, segments, section, worker.Keys, worker.BufferBytes);
+        await worker.RunBlocking(() =>
+        {
+            worker.Keys.Clear();
+            withAborts = Array.FindAll(segments, static segment => segment.Transactions.Entries.Count > 0);
+        });
+        using var scan = new KeyScan(log, segments, withAborts, section, worker.Keys, worker.BufferBytes);
         await StepsAsync(scan.Step);
     }
 
@@ -173,7 +178,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
     {
         using SegmentBatches batches = await worker.Compute(() =>
         {
-            filter.Transactions.AddAborted(LogReader.AbortedIn(segments, Array.IndexOf(segments, segment)));
+            filter.Transactions.AddAborted(LogReader.AbortedIn(segments, LogState.Floor(segments, segment.BaseOffset), withAborts));
             filter.KeepsLegacyTombstones = SegmentAge.WrittenMs(log, segment) > legacyHorizonMs;
             return new SegmentBatches(log, segment, worker.BufferBytes);
         });

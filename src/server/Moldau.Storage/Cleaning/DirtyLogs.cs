@@ -4,7 +4,7 @@ using Moldau.Storage.Logs;
 namespace Moldau.Storage.Cleaning;
 
 /// <summary>
-/// Selects the log to clean next: the one with the highest dirty ratio among those that are due. A log is cleaned by one worker at a time,
+/// Selects the log to clean next: among those that are due, by <see cref="DirtySection.Precedes"/>. A log is cleaned by one worker at a time,
 /// and after it was found damaged not again until the scrubber has checked it. Thread-safe.
 /// </summary>
 internal sealed class DirtyLogs(LogStore store)
@@ -23,11 +23,14 @@ internal sealed class DirtyLogs(LogStore store)
             .Keys.Where(static log => !log.State.Closed)
             .Union(store.LogsWhere(static log => log.Config.Compact && log.State.Damage.Exists));
 
+    /// <summary>Returns whether a log waits for the scrubber. Takes no lock.</summary>
+    public bool IsExcluded(PartitionLog log) => uncleanable.ContainsKey(log);
+
     /// <summary>Returns whether any log may have to be cleaned. Reads two fields of each log and no file.</summary>
     public bool MayHaveWork() => store.AnyLog(static log => DirtySection.MayExist(log.State));
 
     /// <summary>
-    /// Takes the due log with the highest dirty ratio until <see cref="Return"/>, or returns null. May read batch headers.
+    /// Takes the next due log until <see cref="Return"/>, or returns null. May read batch headers.
     /// </summary>
     public (PartitionLog Log, LogState State, DirtySection Section)? Take(long nowMs)
     {
@@ -41,7 +44,9 @@ internal sealed class DirtyLogs(LogStore store)
                     continue;
                 // A log that is moved gets another state. This one is used throughout.
                 LogState state = log.State;
-                if (Look(log, state, nowMs) is { } section && section.IsDue(state.Config) && !(best?.Section.Ratio >= section.Ratio))
+                if (Look(log, state, nowMs) is not { } section || !section.IsDue(state.Config))
+                    continue;
+                if (best is null || section.Precedes(best.Value.Section))
                     best = (log, state, section);
             }
 

@@ -25,6 +25,9 @@ internal readonly record struct DirtySection(
     /// <summary>Returns whether the log should be cleaned.</summary>
     public bool IsDue(LogConfig config) => CleanableBytes > 0 && (Overdue || Ratio > config.MinCleanableDirtyRatio);
 
+    /// <summary>Returns whether the log is cleaned before another: an overdue one first, so that busy logs cannot hold it back.</summary>
+    public bool Precedes(in DirtySection other) => Overdue == other.Overdue ? Ratio > other.Ratio : Overdue;
+
     /// <summary>
     /// Returns whether a log may have a dirty part below its active segment. As in Kafka, a log that is being moved is not cleaned: its
     /// copy could keep a record whose tombstone has been removed. Reads no file and takes no lock.
@@ -64,13 +67,10 @@ internal readonly record struct DirtySection(
         }
 
         double ratio = clean + cleanable == 0 ? 0 : (double)cleanable / (clean + cleanable);
-        return new DirtySection(dirty, uncleanable, cleanable, ratio, truncations, cleanable > 0 && IsOverdue(log.Config, closed, nowMs));
+        bool isOverdue = cleanable > 0 && Array.Exists(closed, segment => CompactionDeadline.IsOverdue(log, segment, nowMs));
+        return new DirtySection(dirty, uncleanable, cleanable, ratio, truncations, isOverdue);
     }
 
     private static long FirstTooYoung(LogState log, LogSegment[] closed, long notAfterMs) =>
         Array.Find(closed, segment => SegmentAge.LargestTimestampMs(log, segment) > notAfterMs)?.BaseOffset ?? long.MaxValue;
-
-    private static bool IsOverdue(LogConfig config, LogSegment[] closed, long nowMs) =>
-        config.MaxCompactionLagMs < nowMs
-        && Array.Exists(closed, segment => segment.FirstTimestampMs is > 0 and var first && first < nowMs - config.MaxCompactionLagMs);
 }

@@ -12,7 +12,14 @@ namespace Moldau.Storage.Cleaning;
 /// Fills the key map from the dirty part of a log, the first pass of a cleaning. Records of aborted transactions override nothing and are
 /// skipped. If the map is full the scan ends, and the cleaning covers only the scanned part.
 /// </summary>
-internal sealed class KeyScan(LogState log, LogSegment[] segments, DirtySection section, KeyOffsets map, int bufferBytes) : IDisposable
+internal sealed class KeyScan(
+    LogState log,
+    LogSegment[] segments,
+    LogSegment[] withAborts,
+    DirtySection section,
+    KeyOffsets map,
+    int bufferBytes
+) : IDisposable
 {
     private readonly CleanedTransactions transactions = new();
     private readonly PooledBuffer decompressed = new();
@@ -65,7 +72,7 @@ internal sealed class KeyScan(LogState log, LogSegment[] segments, DirtySection 
     {
         if (index == segments.Length - 1 || segments[index].BaseOffset >= section.FirstUncleanable)
             return false;
-        transactions.AddAborted(LogReader.AbortedIn(segments, index));
+        transactions.AddAborted(LogReader.AbortedIn(segments, index, withAborts));
         // From the start of the segment, since an entry of its index may be damaged. The dirty part rarely begins elsewhere.
         batches = new SegmentBatches(log, segments[index], bufferBytes);
         return true;

@@ -6,7 +6,7 @@ using Moldau.Storage.Logs;
 namespace Moldau.Storage.Cleaning;
 
 /// <summary>
-/// Runs <c>log.cleaner.threads</c> loops. Each cleans the due log with the highest dirty ratio, and pauses for
+/// Runs <c>log.cleaner.threads</c> loops. Each cleans the next due log (<see cref="DirtyLogs"/>), and pauses for
 /// <c>log.cleaner.backoff.ms</c> when none is due. A damaged log is excluded, and a disk failure takes its directory offline; the loops
 /// continue.
 /// </summary>
@@ -65,9 +65,11 @@ internal sealed class LogCleaner(LogStore store)
         }
     }
 
-    /// <summary>Cleans the due log with the highest dirty ratio. Returns false if none is due or the cleaning was abandoned.</summary>
+    /// <summary>Cleans the next due log. Returns false if none is due or the cleaning was abandoned.</summary>
     internal async Task<bool> CleanOneAsync(CleanerWorker worker)
     {
+        if (store.AnyLog(CompactionDeadline.MayRoll))
+            await worker.RunBlocking(RollOverdue);
         if (!dirty.MayHaveWork() || await worker.Compute(() => dirty.Take(store.NowMs)) is not { } work)
             return false;
         return await CleanAsync(work.Log, work.State, work.Section, worker);
@@ -180,6 +182,12 @@ internal sealed class LogCleaner(LogStore store)
                 // The next cleaning writes it. A restart before that cleans this part again.
             }
         }
+    }
+
+    private void RollOverdue()
+    {
+        foreach (PartitionLog log in store.LogsWhere(CompactionDeadline.MayRoll))
+            CompactionDeadline.RollIfDue(log, store.NowMs);
     }
 
     // Applies retention to compacted logs: segments below the log start and, with `compact,delete`, old segments.

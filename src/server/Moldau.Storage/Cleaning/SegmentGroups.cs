@@ -4,7 +4,7 @@ namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Groups adjacent segments that are cleaned into one: together they stay within <c>segment.bytes</c>, the index size and the range of
-/// relative offsets.
+/// relative offsets. Their number is limited too, because they are swapped with the lock of the log held.
 /// </summary>
 internal static class SegmentGroups
 {
@@ -20,7 +20,7 @@ internal static class SegmentGroups
         {
             int next = first + 1;
             (long Log, long Offsets, long Times) sum = Add(default, segments[first]);
-            while (next < segments.Length)
+            while (next < segments.Length && next - first < Limits.SegmentsPerStep)
             {
                 sum = Add(sum, segments[next]);
                 if (sum.Log > config.SegmentBytes || sum.Offsets > config.SegmentIndexBytes || sum.Times > config.SegmentIndexBytes)

@@ -8,8 +8,9 @@ namespace Moldau.Storage.Directories;
 /// reads a flag. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A write that hangs holds the lock of its log. The watch therefore looks for locks that stay taken while their log does not grow, and for
-/// creations that do not end. Flushes hang if no write reaches the volume, however long they queue.
+/// A write that hangs holds the lock of its log. The watch therefore looks for locks that stay taken while their log does not change, and for
+/// creations that do not end. These count only for as long as one call to the file system has been in progress: a thread may also be
+/// computing, or waiting for the CPU. Flushes hang if no write reaches the volume, however long they queue.
 /// A log that is being moved may wait for the disk of the other directory (<see
 /// cref="LogState.WaitsFor"/>).
 /// </remarks>
@@ -103,12 +104,13 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
     private (TimeSpan Write, TimeSpan Flush) Look()
     {
         long now = directory.UptimeMs,
-            begun = now;
+            begun = now,
+            callBegun = store.FileCalls.OldestSinceMs(path => path == directory.Path || directory.Contains(path), now);
         TimeSpan flush = directory.JournalRounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
             foreach (long creation in creations)
-                begun = Math.Min(begun, creation);
+                begun = Math.Min(begun, Math.Max(creation, callBegun));
             foreach (long awaited in awaitedFlushes)
             {
                 var time = TimeSpan.FromMilliseconds(now - awaited);
@@ -122,7 +124,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
         {
             LogState state = log.State;
             if ((state.WaitsFor ?? state.Directory) == directory)
-                begun = Math.Min(begun, HeldSince(state, now));
+                begun = Math.Min(begun, Math.Max(HeldSince(state, now), callBegun));
             if (state.Directory == directory && state.Ticket.BegunAt is > 0 and var flushing)
                 flush = Max(flush, store.Scheduler.Time.GetElapsedTime(flushing));
             return false;
@@ -142,8 +144,8 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
             return now;
         }
 
-        if (log.HeldAt is not { } held || held.End != log.End)
-            log.HeldAt = held = (log.End, now);
+        if (log.HeldAt is not { } held || held.End != log.End || held.Segments != log.Segments.Length)
+            log.HeldAt = held = (log.End, log.Segments.Length, now);
         return held.SinceMs;
     }
 

@@ -187,10 +187,9 @@ internal sealed class Housekeeping : BackgroundLoop
         using (HeldLog held = log.HoldSegments())
         {
             LogState state = held.State;
-            if (!state.Closed)
-                state.Retention.Prepare(nowMs);
+            LogRetention.KnownDue? due = state.Closed ? null : state.Retention.Prepare(nowMs);
             lock (state.Gate)
-                removed = state.Closed ? 0 : state.Retention.Expire(nowMs, log.IsFollower);
+                removed = state.Closed ? 0 : state.Retention.Expire(nowMs, log.IsFollower, due);
             state.Retention.Remove(removed);
         }
 

@@ -17,20 +17,7 @@ internal static class LogRemoval
             if (isStray && state.Flush.Durable != state.Flush.InPlace)
                 LogFlush.Run(state, FlushScope.All);
             lock (state.SwapGate)
-                lock (state.Gate)
-                {
-                    state.Closed = true;
-                    string folder = Path.Join(state.Directory.Path, name);
-                    foreach (LogSegment segment in state.Segments)
-                    {
-                        segment.Log.Retire();
-                        segment.Transactions.Abandon();
-                    }
-
-                    state.Files.Rename(state.Folder, folder);
-                    state.Folder = folder;
-                }
-
+                CloseAndRename(state, Path.Join(state.Directory.Path, name));
             state.Directory.NameRemoved();
             if (!isStray)
                 state.Directory.Quarantine.Forget(log.Partition);
@@ -76,5 +63,23 @@ internal static class LogRemoval
             else
                 log.Directory.DeleteLater(folder, store.Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
         });
+    }
+
+    private static void CloseAndRename(LogState log, string folder)
+    {
+        lock (log.Gate)
+            log.Closed = true;
+        // Without the lock, because there may be many. Nothing changes the segments of a closed log.
+        foreach (LogSegment segment in log.Segments)
+        {
+            segment.Log.Retire();
+            segment.Transactions.Abandon();
+        }
+
+        lock (log.Gate)
+        {
+            log.Files.Rename(log.Folder, folder);
+            log.Folder = folder;
+        }
     }
 }

@@ -21,45 +21,61 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public bool ReservesDeviceNames => files.ReservesDeviceNames;
 
-    public IFile Open(string path, FileOpen mode) => new RetryingFile(this, Run(() => files.Open(path, mode)));
+    /// <summary>Gets the calls that are in progress, without the pauses between their attempts.</summary>
+    public FileCalls Calls { get; } = new();
 
-    public IFile OpenUncached(string path) => Run(() => files.OpenUncached(path));
+    public IFile Open(string path, FileOpen mode) => new RetryingFile(this, path, Run(path, () => files.Open(path, mode)));
 
-    public IFile OpenDirect(string path, bool writesThrough) => new RetryingFile(this, Run(() => files.OpenDirect(path, writesThrough)));
+    public IFile OpenUncached(string path) => Run(path, () => files.OpenUncached(path));
+
+    public IFile OpenDirect(string path, bool writesThrough) =>
+        new RetryingFile(this, path, Run(path, () => files.OpenDirect(path, writesThrough)));
 
     public IBlockDevice? DeviceOf(string directory) => files.DeviceOf(directory);
 
-    public int TryReadSmall(string path, Span<byte> target) => files.TryReadSmall(path, target);
+    public int TryReadSmall(string path, Span<byte> target)
+    {
+        using (Calls.Enter(path))
+            return files.TryReadSmall(path, target);
+    }
 
-    public bool FileExists(string path) => files.FileExists(path);
+    public bool FileExists(string path) => RunOnce(path, () => files.FileExists(path));
 
-    public bool DirectoryExists(string path) => files.DirectoryExists(path);
+    public bool DirectoryExists(string path) => RunOnce(path, () => files.DirectoryExists(path));
 
-    public IReadOnlyList<string> ListFiles(string directory) => Run(() => files.ListFiles(directory));
+    public IReadOnlyList<string> ListFiles(string directory) => Run(directory, () => files.ListFiles(directory));
 
-    public IReadOnlyList<string> ListDirectories(string directory) => Run(() => files.ListDirectories(directory));
+    public IReadOnlyList<string> ListDirectories(string directory) => Run(directory, () => files.ListDirectories(directory));
 
-    public void CreateDirectory(string path) => Run(() => files.CreateDirectory(path));
+    public void CreateDirectory(string path) => Run(path, () => files.CreateDirectory(path));
 
-    public void DeleteFile(string path) => files.DeleteFile(path);
+    public void DeleteFile(string path)
+    {
+        using (Calls.Enter(path))
+            files.DeleteFile(path);
+    }
 
-    public void DeleteDirectory(string path) => Run(() => files.DeleteDirectory(path));
+    public void DeleteDirectory(string path) => Run(path, () => files.DeleteDirectory(path));
 
-    public void Rename(string from, string to) => Run(() => files.Rename(from, to));
+    public void Rename(string from, string to) => Run(from, () => files.Rename(from, to));
 
-    public long FileLength(string path) => files.FileLength(path);
+    public long FileLength(string path) => RunOnce(path, () => files.FileLength(path));
 
-    public DateTimeOffset LastModified(string path) => files.LastModified(path);
+    public DateTimeOffset LastModified(string path) => RunOnce(path, () => files.LastModified(path));
 
-    public void SetLastModified(string path, DateTimeOffset time) => files.SetLastModified(path, time);
+    public void SetLastModified(string path, DateTimeOffset time)
+    {
+        using (Calls.Enter(path))
+            files.SetLastModified(path, time);
+    }
 
-    public long FreeBytes(string directory) => files.FreeBytes(directory);
+    public long FreeBytes(string directory) => RunOnce(directory, () => files.FreeBytes(directory));
 
-    public long TotalBytes(string directory) => files.TotalBytes(directory);
+    public long TotalBytes(string directory) => RunOnce(directory, () => files.TotalBytes(directory));
 
-    public void FlushDirectory(string directory) => Run(() => files.FlushDirectory(directory));
+    public void FlushDirectory(string directory) => Run(directory, () => files.FlushDirectory(directory));
 
-    public IDisposable Lock(string path) => Run(() => files.Lock(path));
+    public IDisposable Lock(string path) => Run(path, () => files.Lock(path));
 
     /// <summary>Reclaims what an operation lacked. Returns whether to try the operation again.</summary>
     internal bool ShouldRetry(DiskException failure, int attempt)
@@ -76,20 +92,25 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
     }
 
     /// <summary>Runs an operation, and repeats it while <see cref="ShouldRetry"/> says so.</summary>
-    internal void Run(Action operation) =>
-        Run(() =>
+    internal void Run(string path, Action operation) => Run(path, () =>
         {
             operation();
             return true;
         });
 
-    private T Run<T>(Func<T> operation)
+    private T RunOnce<T>(string path, Func<T> operation)
+    {
+        using (Calls.Enter(path))
+            return operation();
+    }
+
+    private T Run<T>(string path, Func<T> operation)
     {
         for (int attempt = 0; ; attempt++)
         {
             try
             {
-                return operation();
+                return RunOnce(path, operation);
             }
             catch (DiskException failure)
             {

@@ -36,7 +36,7 @@ internal static class SnapshotCheck
         string path = log.Recovery.SnapshotPath(offset);
         lock (log.Gate)
         {
-            if (!log.Recovery.Snapshots.Contains(offset) || IsStored(log, offset))
+            if (!log.Recovery.HasSnapshot(offset) || IsStored(log, offset))
                 return;
             log.Recovery.RemoveSnapshot(offset);
             log.Touched = true;

@@ -53,6 +53,7 @@ internal static class GuardedTruncation
             // No flush can write the manifest again before the lock is released.
             if (leaderEpoch >= state.Fence)
                 log.ChangeFiles(() => state.Manifest.EndAt(offset));
+            Shorten(log, state, offset, leaderEpoch);
             bool isStartToSave = false;
             error = log.Locked(now =>
             {
@@ -78,5 +79,23 @@ internal static class GuardedTruncation
 
         log.Locked(_ => state.Damage.Truncated());
         return error;
+    }
+
+    // Each step is a truncation of its own, so that the log is whole whenever the lock is free, and a later epoch can begin there.
+    private static void Shorten(PartitionLog log, LogState state, long offset, int leaderEpoch)
+    {
+        while (log.Locked(_ => leaderEpoch >= state.Fence ? LogTruncation.NextStep(state, offset) : null) is { } step)
+        {
+            log.ChangeFiles(() => LogReader.Prepare(state, step));
+            log.Locked(now =>
+            {
+                if (leaderEpoch < state.Fence)
+                    return false;
+                state.Damage.SaveBelow(step);
+                LogTruncation.TruncateTo(state, step, now);
+                return true;
+            });
+            LogDeletion.PauseBetweenSteps(state);
+        }
     }
 }

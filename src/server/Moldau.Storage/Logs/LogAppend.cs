@@ -26,6 +26,8 @@ internal static class LogAppend
             if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
                 LogRoll.Roll(log, NextBaseOffset(log, shape), nowMs);
             LogSegment active = log.Active;
+            if (active.Size == 0)
+                active.FirstWriteMs = nowMs;
             // An append that fails is cut off.
             log.Flush.IsCut = true;
             active.Append(batches, log.Config.IndexIntervalBytes);

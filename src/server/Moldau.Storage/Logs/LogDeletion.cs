@@ -27,20 +27,32 @@ internal static class LogDeletion
         }
     }
 
-    /// <summary>Removes the producer snapshots that match a rule. Called with the lock held.</summary>
-    public static void DeleteSnapshots(LogState log, Func<long, long, bool> rule, long argument)
+    /// <summary>Removes the producer snapshots above an offset, the newest first. Called with the lock held.</summary>
+    public static void DeleteSnapshotsAbove(LogState log, long offset)
     {
-        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
-        {
-            long offset = log.Recovery.Snapshots[i];
-            if (!rule(offset, argument))
-                continue;
-            string path = log.Recovery.SnapshotPath(offset);
-            if (log.Files.FileExists(path))
-                log.Files.Rename(path, path + SegmentNames.Deleted);
-            log.Recovery.RemoveSnapshot(offset);
-            DeleteLater(log, offset, SegmentNames.Snapshot);
-        }
+        while (log.Recovery.Snapshots is [.., var newest] && newest > offset)
+            DeleteSnapshot(log, newest);
+    }
+
+    /// <summary>Removes the producer snapshot at an offset, if there is one. Called with the lock held.</summary>
+    public static void DeleteSnapshot(LogState log, long offset)
+    {
+        if (!log.Recovery.HasSnapshot(offset))
+            return;
+        string path = log.Recovery.SnapshotPath(offset);
+        if (log.Files.FileExists(path))
+            log.Files.Rename(path, path + SegmentNames.Deleted);
+        log.Recovery.RemoveSnapshot(offset);
+        DeleteLater(log, offset, SegmentNames.Snapshot);
+    }
+
+    /// <summary>Lets other threads take the lock between two steps of a long removal. Blocking. Called without the lock.</summary>
+    public static void PauseBetweenSteps(LogState log)
+    {
+        // A flush that waits for the removal must not count against the disk.
+        log.Directory.Io.Progressed();
+        // The lock is not fair: this thread would have it again before a waiting one has woken.
+        log.Directory.Scheduler.Pause(TimeSpan.FromMilliseconds(1));
     }
 
     /// <summary>Deletes the files that the last run removed, after the delay in the configuration of the log.</summary>

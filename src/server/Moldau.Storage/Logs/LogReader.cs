@@ -130,8 +130,14 @@ internal static class LogReader
     /// Returns the aborted transactions that may have records in a closed segment: all of them, since the cleaner would take the records of
     /// others for committed.
     /// </summary>
-    public static List<AbortedTransaction> AbortedIn(LogSegment[] segments, int index) =>
-        Aborted(segments, index, segments[index].BaseOffset, segments[index + 1].BaseOffset, int.MaxValue);
+    /// <param name="segments">The segments of the log.</param>
+    /// <param name="index">The index of the segment.</param>
+    /// <param name="withAborts">Those segments that have any. Passing over all others for each segment would take quadratic time.</param>
+    public static List<AbortedTransaction> AbortedIn(LogSegment[] segments, int index, LogSegment[] withAborts)
+    {
+        long from = segments[index].BaseOffset;
+        return Aborted(withAborts, LogState.Floor(withAborts, from), from, segments[index + 1].BaseOffset, int.MaxValue);
+    }
 
     /// <summary>Returns the aborted transactions from an offset on that began before another, unless damage leaves that open.</summary>
     public static List<AbortedTransaction> AbortedIfDecided(LogState log, long from, long before)

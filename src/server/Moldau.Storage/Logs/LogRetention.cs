@@ -41,14 +41,17 @@ internal sealed class LogRetention(LogState log)
         };
 
     /// <summary>
-    /// Determines the age of the segments in advance, so that an index that has to be rebuilt for it does not delay appends, and
-    /// runs a deferred flush that the roll would need. Called without the lock.
+    /// Determines the age of the segments in advance, so that reading their files does not delay appends, and runs a deferred flush that
+    /// the roll would need. Called with <see cref="LogState.SwapGate"/> held until <see cref="Expire"/>, and without the lock.
     /// </summary>
-    public void Prepare(long nowMs)
+    public KnownDue Prepare(long nowMs)
     {
+        (long Bytes, long Ms, bool IsLocal) limits = Limits;
+        long closedEnd = log.Active.BaseOffset;
         long dueEnd = DueEnd(nowMs);
         if (log.Flush.IsDeferred && log.Active.Size > 0 && dueEnd > log.Active.BaseOffset)
             FirstAppend.PrepareAlone(log);
+        return new KnownDue(Math.Min(dueEnd, closedEnd), limits);
     }
 
     /// <summary>Returns the offset below which segments are due, whether they are committed and tiered or not. Blocking.</summary>
@@ -60,12 +63,14 @@ internal sealed class LogRetention(LogState log)
     }
 
     /// <summary>Raises the log start past the segments that are due. Returns the number to <see cref="Remove"/>. Called with the lock held.</summary>
-    public int Expire(long nowMs, bool isFollower)
+    public int Expire(long nowMs, bool isFollower, KnownDue? known = null)
     {
         ForgetTierIfOff();
         int below = ExpireBelowStart(nowMs);
         (long Bytes, long Ms, bool IsLocal) limits = Limits;
-        int due = CountDue(log.Segments, below, CountRemovable(limits.IsLocal, isFollower), limits, nowMs);
+        int removable = CountRemovable(limits.IsLocal, isFollower),
+            examined = known is not null && known.Limits == limits ? LogState.Floor(log.Segments, known.End) : 0;
+        int due = CountDue(log.Segments, Math.Max(below, Math.Min(examined, removable)), removable, limits, nowMs);
         // The active segment of a copied log is only rolled: it is removed after its copy.
         if (due == log.Segments.Length && (!TryRoll(nowMs, isNeeded: due == 1) || limits.IsLocal))
             due--;
@@ -80,10 +85,16 @@ internal sealed class LogRetention(LogState log)
         if (count == 0)
             return;
         log.Manifest.BeginAt(log.Segments[count].BaseOffset);
-        lock (log.Gate)
+        for (int left = count; left > 0; left -= Storage.Limits.SegmentsPerStep)
         {
-            if (!log.Closed)
-                Delete(count);
+            if (left < count)
+                LogDeletion.PauseBetweenSteps(log);
+            lock (log.Gate)
+            {
+                if (log.Closed)
+                    return;
+                Delete(Math.Min(left, Storage.Limits.SegmentsPerStep));
+            }
         }
     }
 
@@ -198,7 +209,7 @@ internal sealed class LogRetention(LogState log)
             {
                 // In this order: a tiered log whose first segment lacks its snapshot after a crash has lost the producers before it.
                 LogDeletion.Delete(log, segments.AsSpan(removed, 1));
-                LogDeletion.DeleteSnapshots(log, static (snapshot, offset) => snapshot == offset, segments[removed].BaseOffset);
+                LogDeletion.DeleteSnapshot(log, segments[removed].BaseOffset);
             }
         }
         finally
@@ -224,4 +235,7 @@ internal sealed class LogRetention(LogState log)
             return false;
         }
     }
+
+    /// <summary>Represents the offset below which the closed segments were found to exceed some limits.</summary>
+    internal sealed record KnownDue(long End, (long Bytes, long Ms, bool IsLocal) Limits);
 }

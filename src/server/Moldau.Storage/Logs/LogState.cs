@@ -74,9 +74,9 @@ internal sealed class LogState
     public LogDirectory? WaitsFor { get; set; }
 
     /// <summary>
-    /// Gets or sets since when, and at which log end, <see cref="Gate"/> was found taken. Used by <see cref="DiskWatch"/>.
+    /// Gets or sets since when, and at which log end and number of segments, <see cref="Gate"/> was found taken. Used by <see cref="DiskWatch"/>.
     /// </summary>
-    public (LogMark End, long SinceMs)? HeldAt { get; set; }
+    public (LogMark End, int Segments, long SinceMs)? HeldAt { get; set; }
 
     /// <summary>Gets whether a write hangs on the disk that changes of this log have to wait for.</summary>
     public bool IsBlocked => Directory.IsBlocked || WaitsFor is { IsBlocked: true };

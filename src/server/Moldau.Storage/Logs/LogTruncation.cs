@@ -60,6 +60,23 @@ internal static class LogTruncation
             ? Math.Max(log.LocalStartOffset, log.SegmentAt(offset).EndBefore(offset))
             : offset;
 
+    /// <summary>
+    /// Returns the offset of the next step of a truncation that removes many segments; null if the rest takes one step. A step ends at a
+    /// producer snapshot, so that it reads no batches.
+    /// </summary>
+    public static long? NextStep(LogState log, long offset)
+    {
+        LogSegment[] segments = log.Segments;
+        long lowest = Math.Max(offset, log.LogStartOffset);
+        for (int i = segments.Length - 1 - Limits.SegmentsPerStep; i > 0 && segments[i].BaseOffset > lowest; i--)
+        {
+            if (segments[i] is { Size: > 0, Damage: [] } && log.Recovery.HasSnapshot(segments[i].BaseOffset))
+                return segments[i].BaseOffset;
+        }
+
+        return null;
+    }
+
     /// <summary>Removes everything from an offset on.</summary>
     public static void TruncateTo(LogState log, long offset, long nowMs)
     {
@@ -83,7 +100,7 @@ internal static class LogTruncation
         // Read first, since a missing descriptor must leave the log as it was.
         ProducerStateTable producers = ProducerReplay.StateAt(log, offset, nowMs);
         log.Flush.HasNewNames |= log.Recovery.Snapshots is [.., var latest] && latest > offset;
-        LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, offset);
+        LogDeletion.DeleteSnapshotsAbove(log, offset);
         log.Truncations++;
         log.Flush.IsCut = true;
         // The list is changed last: a full volume may refuse a new name, and the truncation is then repeated.
@@ -115,7 +132,7 @@ internal static class LogTruncation
         // After a crash, a tiered log without its first segments or their snapshot would take what is missing for being in the tier.
         for (int i = segments.Length - 1; i >= 0 && log.Config.IsTiered; i--)
             LogDeletion.Delete(log, segments.AsSpan(i, 1));
-        LogDeletion.DeleteSnapshots(log, static (_, _) => true, offset);
+        LogDeletion.DeleteSnapshotsAbove(log, long.MinValue);
         LogDeletion.Delete(log, log.Config.IsTiered ? [] : segments);
         next.ReplaceSuffix(SegmentNames.Temporary, "");
         log.Segments = [next];

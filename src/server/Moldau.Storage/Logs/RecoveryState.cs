@@ -40,6 +40,12 @@ internal sealed class RecoveryState(LogState log)
     /// <summary>Returns the path of the snapshot at an offset.</summary>
     public string SnapshotPath(long offset) => SegmentNames.PathIn(log.Folder, offset, SegmentNames.Snapshot);
 
+    /// <summary>Returns whether there is a snapshot at an offset.</summary>
+    public bool HasSnapshot(long offset) => snapshots.BinarySearch(offset) >= 0;
+
+    /// <summary>Returns the number of snapshots at or below an offset.</summary>
+    public int SnapshotsUpTo(long offset) => snapshots.BinarySearch(offset) is var at && at < 0 ? ~at : at + 1;
+
     /// <summary>Writes and adds a snapshot. The next flush of the log makes it durable.</summary>
     public void WriteSnapshot(long offset, byte[] content)
     {
@@ -60,7 +66,8 @@ internal sealed class RecoveryState(LogState log)
     /// <summary>Forgets a snapshot whose file is gone.</summary>
     public void RemoveSnapshot(long offset)
     {
-        snapshots.Remove(log.Owned(offset));
+        if (snapshots.BinarySearch(log.Owned(offset)) is >= 0 and var at)
+            snapshots.RemoveAt(at);
         unflushed.Remove(offset);
     }
 

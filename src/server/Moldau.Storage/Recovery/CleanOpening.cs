@@ -22,7 +22,7 @@ internal static class CleanOpening
             return false;
         active.IndexesTrusted = true;
         log.End = log.Flush.InPlace = new LogMark(next, active.BaseOffset, active.Size);
-        LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, next);
+        LogDeletion.DeleteSnapshotsAbove(log, next);
         StraySnapshots.Clear(log);
         // Without a snapshot the whole log is read: open transactions would otherwise pass for committed ones.
         if (log.Recovery.Snapshots.Count > 0 || next > log.LocalStartOffset)

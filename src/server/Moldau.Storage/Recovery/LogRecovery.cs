@@ -102,7 +102,7 @@ internal static class LogRecovery
         if (log.Producers.EndOffset > next)
         {
             // The log ends below its recovery point: files are missing, and the snapshot covers their batches.
-            LogDeletion.DeleteSnapshots(log, static (snapshot, end) => snapshot > end, next);
+            LogDeletion.DeleteSnapshotsAbove(log, next);
             ProducerReplay.Rebuild(log, nowMs);
         }
 

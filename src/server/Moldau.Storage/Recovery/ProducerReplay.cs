@@ -35,10 +35,10 @@ internal static class ProducerReplay
     public static void LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
         into.Clear(log.LocalStartOffset);
-        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
+        for (int i = log.Recovery.SnapshotsUpTo(atMost) - 1; i >= 0; i--)
         {
             long offset = log.Recovery.Snapshots[i];
-            if (offset > atMost || offset < log.Segments[0].BaseOffset)
+            if (offset < log.Segments[0].BaseOffset)
                 continue;
             if (SnapshotCheck.Load(log, offset) is not { } producers)
                 continue;

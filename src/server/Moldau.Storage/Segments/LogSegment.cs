@@ -21,6 +21,7 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
     private volatile int size;
     private TimestampOffset? largest;
     private long firstTimestampMs = long.MinValue;
+    private long firstWriteMs = -1;
     private int bytesSinceIndexEntry;
     private bool isPreallocated;
 
@@ -29,6 +30,13 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
 
     /// <summary>Gets the time at which the segment was created or opened.</summary>
     public long CreatedMs { get; private set; } = createdMs;
+
+    /// <summary>Gets or sets a time of this node's clock at which the first batch had been written; null if none is known yet.</summary>
+    public long? FirstWriteMs
+    {
+        get => Volatile.Read(ref firstWriteMs) is >= 0 and var known ? known : null;
+        set => Volatile.Write(ref firstWriteMs, value ?? -1);
+    }
 
     /// <summary>
     /// Gets or sets how much earlier than <c>segment.ms</c> the segment is rolled. Null until it is needed, since a log is opened before

@@ -28,7 +28,7 @@ public static class BoundarySnapshots
         byte[] content = ProducerSnapshotFile.Encode(ProducerReplay.StateAt(log, offset, log.Directory.NowMs).Ordered());
         lock (log.Gate)
         {
-            if (!log.Recovery.Snapshots.Contains(offset))
+            if (!log.Recovery.HasSnapshot(offset))
                 log.Recovery.WriteSnapshot(offset, content);
         }
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
 using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
@@ -10,6 +11,8 @@ namespace Moldau.Storage.Tests.Cleaning;
 public sealed class CleanerScheduleTests
 {
     private static readonly TopicPartition Partition = new("t", 0);
+    private static readonly LogConfig WithDeadline = CompactedLog.Config with { MinCleanableDirtyRatio = 1, MaxCompactionLagMs = 10_000 };
+
     private readonly SimulatedDisk disk = new(1);
 
     [Theory]
@@ -123,24 +126,82 @@ public sealed class CleanerScheduleTests
         Assert.Equal(["1:a=4"], log.Contents());
     }
 
-    [Fact]
-    public async Task An_overwritten_value_is_removed_after_max_compaction_lag_ms_and_an_append()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3_000_000)]
+    public async Task A_replaced_value_is_removed_after_max_compaction_lag_ms_without_further_appends(long aheadMs)
     {
-        CompactedLog log = await CompactedLog.New(
-            disk,
-            CompactedLog.Config with
-            {
-                MinCleanableDirtyRatio = 1,
-                MaxCompactionLagMs = 10_000,
-            }
-        );
-        log.Write(("a", "1"), ("a", "2"));
-        log.Store.Time.Advance(TimeSpan.FromMilliseconds(10_001));
-        Assert.Equal(0, await log.Store.Clean());
-        log.Write(("b", "1"));
+        CompactedLog log = await CompactedLog.New(disk, WithDeadline);
+        log.Append(TestBatch.Keyed(log.NowMs + aheadMs, ("a", "1"), ("a", null)));
         log.Commit();
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(10_000));
+        Assert.Equal((0, 1), (await log.Store.Clean(), log.Log.SegmentCount));
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(1, await log.Store.Clean());
-        Assert.Equal(["1:a=2", "2:b=1"], log.Contents());
+        Assert.Equal(["1:a="], log.Contents());
+
+        long operations = disk.OperationCount;
+        log.Store.Time.Advance(TimeSpan.FromDays(1));
+        Assert.Equal((0, operations), (await log.Store.Clean(), disk.OperationCount));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restart_does_not_postpone_max_compaction_lag_ms(bool clean)
+    {
+        var dated = new SimulatedDisk(1, new FakeTimeProvider(TestStore.Epoch));
+        CompactedLog log = await CompactedLog.New(dated, WithDeadline);
+        log.Write(("a", "1"), ("a", "2"));
+        log.Commit();
+        log.Store.Time.Advance(TimeSpan.FromSeconds(11));
+        log = await log.Reopen(dated, clean);
+        log.Log.SetHighWatermark(log.Log.LogEndOffset);
+        Assert.Equal(1, await log.Store.Clean());
+        Assert.Equal(["1:a=2"], log.Contents());
+    }
+
+    [Fact]
+    public async Task A_record_with_an_old_timestamp_is_compacted_after_a_tenth_of_max_compaction_lag_ms()
+    {
+        CompactedLog log = await CompactedLog.New(disk, WithDeadline);
+        log.Append(TestBatch.Keyed(log.NowMs - 60_000, ("a", "1"), ("a", "2")));
+        log.Commit();
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(999));
+        Assert.Equal(0, await log.Store.Clean());
+        Assert.Null(log.Log.FindOverdueCompaction(log.NowMs));
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, await log.Store.Clean());
+    }
+
+    [Fact]
+    public async Task An_idle_log_without_max_compaction_lag_ms_is_not_touched()
+    {
+        CompactedLog log = await CompactedLog.New(disk);
+        log.Write(("a", "1"), ("a", "2"));
+        log.Commit();
+        long operations = disk.OperationCount;
+        log.Store.Time.Advance(TimeSpan.FromDays(400));
+        Assert.Equal((0, operations), (await log.Store.Clean(), disk.OperationCount));
+    }
+
+    [Fact]
+    public async Task An_overdue_compaction_tells_its_delay_until_it_is_done()
+    {
+        CompactedLog log = await CompactedLog.New(disk, WithDeadline);
+        log.Write(("a", "1"), ("a", "2"));
+        log.Commit();
+        log.Store.Time.Advance(TimeSpan.FromSeconds(15));
+        Assert.Equal(new OverdueCompaction(5000, CompactionDelay.Cleaner), log.Log.FindOverdueCompaction(log.NowMs));
+        Assert.Equal(1, await log.Store.Clean());
+        Assert.Null(log.Log.FindOverdueCompaction(log.NowMs));
+
+        log.Write(("a", "3"));
+        log.Commit();
+        log.Store.Logs.LogCleaner.Logs.Postpone(log.Log);
+        log.Store.Time.Advance(TimeSpan.FromSeconds(12));
+        Assert.Equal(0, await log.Store.Clean());
+        Assert.Equal(new OverdueCompaction(2000, CompactionDelay.Damage), log.Log.FindOverdueCompaction(log.NowMs));
     }
 
     [Fact]

@@ -47,6 +47,40 @@ public sealed class DiskWatchTests
         Assert.Empty(store.Failures);
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task A_lock_that_is_held_outside_the_file_system_says_nothing_about_the_disk()
+    {
+        CancellationToken timeout = TestContext.Current.CancellationToken;
+        await using TestStore store = await TestStore.Open(new SimulatedDisk(1), "/data");
+        PartitionLog busy = store.Create("t"),
+            other = store.Create("u2");
+        using var taken = new ManualResetEventSlim();
+        using var over = new ManualResetEventSlim();
+        var holder = new Thread(() =>
+        {
+            lock (busy.State.Gate)
+            {
+                taken.Set();
+                over.Wait(CancellationToken.None);
+            }
+        });
+        holder.Start();
+        try
+        {
+            taken.Wait(timeout);
+            other.AppendAsLeader(TestBatch.Of(5, "a"), Client);
+            Until(store, () => other.Directory.UptimeMs - busy.State.HeldAt?.SinceMs > 20_000, timeout);
+
+            Assert.Equal((false, false), (other.IsBlocked, other.Directory.IsHanging));
+            Assert.Equal(ErrorCode.None, other.AppendAsLeader(TestBatch.Of(5, "b"), Client).Error);
+        }
+        finally
+        {
+            over.Set();
+            holder.Join();
+        }
+    }
+
     // The watch runs on other threads as time passes.
     private static void Until(TestStore store, Func<bool> condition, CancellationToken timeout)
     {

@@ -294,6 +294,6 @@ public sealed class TieredLogTests
     private static void RemoveSnapshots(LogState log)
     {
         lock (log.Gate)
-            LogDeletion.DeleteSnapshots(log, static (_, _) => true, 0);
+            LogDeletion.DeleteSnapshotsAbove(log, long.MinValue);
     }
 }
