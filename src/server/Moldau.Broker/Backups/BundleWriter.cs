@@ -20,6 +20,9 @@ internal sealed class BundleWriter(BackupServices services, long timeMs)
         hasFailed,
         isWritten;
 
+    /// <summary>Gets the time of the round.</summary>
+    public long TimeMs => timeMs;
+
     /// <summary>Gets whether the round has ended, and takes no more pieces.</summary>
     public bool IsClosed => isClosed;
 

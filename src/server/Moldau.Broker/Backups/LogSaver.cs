@@ -5,6 +5,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Tiers;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -115,6 +116,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
         var step = new SaveStep(name, log, plan, cut, next with { Sequence = next.Sequence + FinalSequenceStep }, services)
         {
             IsFinal = true,
+            Erasure = last?.Log.Erasure ?? default,
         };
         step.Open(Log, FrozenSet<BundleName>.Empty);
         return new FinalSave(step, last, Log.Directory.Path, services.NowMs);
@@ -136,11 +138,12 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             hasBacklog = false;
         while (Describe(hasBacklog ? null : cut.Start) is { } log && !IsHeld(last))
         {
-            SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
+            (SavePlan plan, Erasure erasure) = Plan(last, log, isAnew, bundles.TimeMs);
             var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services)
             {
                 IsBacklog = hasBacklog,
                 Turn = turn,
+                Erasure = erasure,
             };
             foreach (SavedSegment each in lost.OwnAmong(hasBacklog ? [] : plan.Segments))
                 await services.Uploads.RunAsync(() => TryReplaceAsync(step, each, cancellation), cancellation);
@@ -162,6 +165,20 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             if (next.Log.EndOffset >= cut.HighWatermark || next.Bundles is not null)
                 return;
         }
+    }
+
+    // The cleaner's offset is read before the records, which are therefore compacted at least that far.
+    private (SavePlan, Erasure) Plan(SaveResult? last, LeaderLog log, bool isAnew, long roundMs)
+    {
+        long cleanedTo = new LocalPart(Log).CleanedTo;
+        bool erases = Log.Config.HasCompactionDeadline;
+        if (last is null)
+            return (SavePlan.Anew(log), erases ? new Erasure(Math.Max(0, cleanedTo), 0) : default);
+        if (erases && last.Log.Erasure.IsDue(cleanedTo, roundMs, services.Options.DeleteDelayMs))
+            return (SavePlan.Anew(log), new Erasure(cleanedTo, roundMs));
+        SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last.Log, last.Catalog, log);
+        // Another history has replaced other values.
+        return (plan, last.Log.Erasure.AtMost(plan.HasDiverged ? 0 : cleanedTo));
     }
 
     // After a salvage the description would go on naming the objects that could not be read. A compacted log cannot replace one segment:

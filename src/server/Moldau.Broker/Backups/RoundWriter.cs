@@ -226,11 +226,12 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         return begun;
     }
 
-    // Those that are mostly unused, are lost, or may have records of a deleted topic. Waiting for the delay bounds what frequent deletions
-    // cost.
+    // Those that are mostly unused, are lost, or may have records of a deleted topic or erased values of any partition. Waiting for the
+    // delay bounds what frequent deletions cost.
     private HashSet<BundleName> BundlesToLeave(SavedLog[] logs)
     {
-        long beforeMs = Math.Min(state.Metadata?.PurgedBeforeMs ?? 0, services.NowMs - services.Options.DeleteDelayMs);
+        long erasedMs = state.Logs.Values.Select(static each => each.Log.Erasure.TimeMs).DefaultIfEmpty().Max(),
+            beforeMs = Math.Min(Math.Max(state.Metadata?.PurgedBeforeMs ?? 0, erasedMs), services.NowMs - services.Options.DeleteDelayMs);
         return
         [
             .. BackupGarbage.SparseBundles(logs, BundleWriter.BundleBytes),

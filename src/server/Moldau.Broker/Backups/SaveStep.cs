@@ -29,6 +29,9 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
     /// <summary>Gets the rank with which its pieces wait for a slot.</summary>
     public long Turn { get; init; }
 
+    /// <summary>Gets how far replaced values are removed from the result.</summary>
+    public required Erasure Erasure { get; init; }
+
     /// <summary>Gets whether the topic is deleted.</summary>
     public bool IsFinal { get; init; }
 
@@ -217,6 +220,7 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             Epochs = SavePlan.EpochsWithin(log.Epochs, plan.StartOffset, plan.From),
             Catalog = catalog,
             Tail = plan.Tail,
+            Erasure = Erasure,
             OpenTransactions = plan.OpenTransactions!,
             // The cleaner may have removed a value for one after the cut.
             SavedAtMs = plan.From >= cut.HighWatermark && !(hasSavedGaps && isCleanedBeyondCut) ? cut.TimeMs ?? earlierMs : earlierMs,

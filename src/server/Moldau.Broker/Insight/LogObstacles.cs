@@ -48,7 +48,8 @@ internal sealed class LogObstacles(CleanerOptions cleaner, long retentionInterva
             config.IsCopied
                 ? null
                 : OfFuture(config, segments) ?? (config.Delete ? OfRetention(log, segments[0], bytes) : null),
-            config.Compact ? OfCleaner(log, bytes - segments[^1].Bytes) ?? OfActive(log, segments) : null,
+            config.Compact ? OfCleaner(log, bytes - segments[^1].Bytes) ?? OfTransaction(log, segments[^1]) : null,
+            OfDeadline(log),
             OfSmallSegments(config, segments.Length, bytes),
         ];
         return from hold in holds.OfType<Hold>()
@@ -112,16 +113,31 @@ internal sealed class LogObstacles(CleanerOptions cleaner, long retentionInterva
         return 1000 * (dirty / rate) > (rate < MiB ? MinuteMs : HourMs) ? new(ObstacleCauses.SlowCleaner, (long)rate, dirty) : null;
     }
 
-    // The cleaner stops at the last stable offset and at the active segment, which only an append closes.
-    private Hold? OfActive(PartitionLog log, SegmentFacts[] segments)
+    // The cleaner stops at the last stable offset.
+    private Hold? OfTransaction(PartitionLog log, SegmentFacts active)
     {
-        long stable = log.LastStableOffset,
-            idleMs = nowMs - log.AppendedMs;
-        if (stable < segments[^1].BaseOffset && log.OldestTransactionTimestampMs() is >= 0 and long lastMs && nowMs - lastMs > MinuteMs)
-            return new(ObstacleCauses.OpenTransaction, lastMs, stable);
-        return log.AppendedMs > 0 && segments[^1].Bytes > 0 && idleMs - MinuteMs > log.Config.MaxCompactionLagMs
-            ? new(ObstacleCauses.IdleSegment, log.Config.MaxCompactionLagMs, idleMs)
+        long stable = log.LastStableOffset;
+        return stable < active.BaseOffset && log.OldestTransactionTimestampMs() is >= 0 and long lastMs && nowMs - lastMs > MinuteMs
+            ? new(ObstacleCauses.OpenTransaction, lastMs, stable)
             : null;
+    }
+
+    // A segment waits for the minimum lag of its last record, and for the next turn of the cleaner.
+    private Hold? OfDeadline(PartitionLog log)
+    {
+        long graceMs = MinuteMs + Math.Min(cleaner.BackoffMs, RareMs);
+        if (log.FindOverdueCompaction(nowMs) is not { } overdue || overdue.Ms - graceMs <= log.Config.MinCompactionLagMs)
+            return null;
+        string cause = overdue.Delay switch
+        {
+            _ when !cleaner.Enabled => ObstacleCauses.OverdueWithoutCleaner,
+            CompactionDelay.Damage => ObstacleCauses.OverdueByDamage,
+            CompactionDelay.Move => ObstacleCauses.OverdueByMove,
+            CompactionDelay.Transaction => ObstacleCauses.OverdueByTransaction,
+            CompactionDelay.Space => ObstacleCauses.OverdueBySpace,
+            _ => ObstacleCauses.Overdue,
+        };
+        return new(cause, log.Config.MaxCompactionLagMs, overdue.Ms);
     }
 
     private static Hold? OfSmallSegments(LogConfig config, int segments, long bytes) =>

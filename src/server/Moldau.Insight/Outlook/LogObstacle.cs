@@ -52,8 +52,23 @@ public static class ObstacleCauses
     /// <summary>The value is the last timestamp of an open transaction, and the extent its first offset.</summary>
     public const string OpenTransaction = "open-transaction";
 
-    /// <summary>The value is <c>max.compaction.lag.ms</c>, and the extent the time since the last append.</summary>
-    public const string IdleSegment = "idle-segment";
+    /// <summary>The cleaner is late. The value is <c>max.compaction.lag.ms</c>, and the extent the time by which it is exceeded.</summary>
+    public const string Overdue = "overdue";
+
+    /// <summary>As <see cref="Overdue"/>, because the broker runs no cleaner.</summary>
+    public const string OverdueWithoutCleaner = "overdue-without-cleaner";
+
+    /// <summary>As <see cref="Overdue"/>, because the log is damaged.</summary>
+    public const string OverdueByDamage = "overdue-by-damage";
+
+    /// <summary>As <see cref="Overdue"/>, because the log is being moved to another directory.</summary>
+    public const string OverdueByMove = "overdue-by-move";
+
+    /// <summary>As <see cref="Overdue"/>, because a transaction is open.</summary>
+    public const string OverdueByTransaction = "overdue-by-transaction";
+
+    /// <summary>As <see cref="Overdue"/>, because the volume is nearly full.</summary>
+    public const string OverdueBySpace = "overdue-by-space";
 
     /// <summary>Returns whether a cause lies in the settings of the broker. It is then reported once, and not for each topic.</summary>
     public static bool IsOfBroker(string cause) => cause is RareRetention or NoCleaner or RareCleaner or SlowCleaner;

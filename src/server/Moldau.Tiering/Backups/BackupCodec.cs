@@ -35,6 +35,7 @@ public static class BackupCodec
             WriteEditions(writer, round.Logs);
             writer.WriteVarlong(round.Header.MetadataOffset);
             writer.WriteVarlong(round.Header.PointsUpToMs);
+            WriteErasures(writer, round.Logs);
         });
 
     /// <summary>Decodes a round.</summary>
@@ -169,7 +170,25 @@ public static class BackupCodec
             header = header with { Traits = new WriterTraits(r.ReadVarint(), (Protections)r.ReadVarint(), r.ReadBool()) };
         logs = r.Remaining > 0 ? WithEditions(ref r, logs) : logs;
         header = r.Remaining > 0 ? header with { MetadataOffset = r.ReadVarlong() } : header;
-        return new BackupRound(r.Remaining > 0 ? header with { PointsUpToMs = r.ReadVarlong() } : header, logs);
+        header = r.Remaining > 0 ? header with { PointsUpToMs = r.ReadVarlong() } : header;
+        return new BackupRound(header, r.Remaining > 0 ? WithErasures(ref r, logs) : logs);
+    }
+
+    private static void WriteErasures(WireWriter writer, ImmutableArray<SavedLog> logs)
+    {
+        foreach (SavedLog log in logs)
+        {
+            writer.WriteVarlong(log.Erasure.Offset);
+            writer.WriteVarlong(log.Erasure.TimeMs);
+        }
+    }
+
+    private static ImmutableArray<SavedLog> WithErasures(ref WireReader r, ImmutableArray<SavedLog> logs)
+    {
+        ImmutableArray<SavedLog>.Builder all = ImmutableArray.CreateBuilder<SavedLog>(logs.Length);
+        foreach (SavedLog log in logs)
+            all.Add(log with { Erasure = new Erasure(r.ReadVarlong(), r.ReadVarlong()) });
+        return all.MoveToImmutable();
     }
 
     private static void Write(WireWriter writer, InheritedLog log)

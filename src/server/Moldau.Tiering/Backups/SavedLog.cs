@@ -45,6 +45,9 @@ public sealed record SavedLog
     /// </summary>
     public int Edition { get; init; }
 
+    /// <summary>Gets how far replaced values are removed. Restore points do not record it.</summary>
+    public Erasure Erasure { get; init; }
+
     /// <summary>Gets the key of the partition.</summary>
     public (Uuid TopicId, int Partition) Key => (Partition.TopicId, Partition.Partition);
 

@@ -38,6 +38,7 @@ internal static class Doctor
         TimestampRules.Apply,
         CleanupRules.Apply,
         ObstacleRules.Apply,
+        ErasureRules.Apply,
         IdleSettingRules.Apply,
         GivenSettingRules.Apply,
         CreationRules.Apply,

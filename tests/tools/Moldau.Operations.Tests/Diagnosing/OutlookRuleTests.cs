@@ -76,6 +76,30 @@ public sealed class OutlookRuleTests
         Assert.EndsWith("of-a-later-release.", Assert.Single(texts, static text => text.StartsWith("Something", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("10000", 1, false, "its replicas on broker 2 are offline or not in sync.")]
+    [InlineData("10000", 2, true, "the backup is behind, and keeps its last copy.")]
+    [InlineData("10000", 2, false, null)]
+    [InlineData("9223372036854775807", 1, true, null)]
+    public void A_copy_that_compaction_does_not_reach_is_named_with_its_topic(string lagMs, int inSync, bool isBehind, string? cause)
+    {
+        var partition = new PartitionMetadata(0, ErrorCode.None, 1, 0, [1, 2], [.. Enumerable.Range(1, inSync)], []);
+        Evidence evidence = Of([new TopicMetadata("users", new Uuid(1, 1), ErrorCode.None, false, [partition])]) with
+        {
+            Insight = new ClusterInsight([Report(1) with { Backup = new BackupReport { IsBehind = isBehind } }], []),
+            Settings = new Dictionary<(string, string), string>
+            {
+                [("users", TopicKeys.CleanupPolicy)] = "compact",
+                [("users", TopicKeys.MaxCompactionLagMs)] = lagMs,
+            },
+        };
+
+        Assert.Equal(
+            cause is null ? null : $"Replaced values of topic users may outlast max.compaction.lag.ms=10000: {cause}",
+            Doctor.Diagnose(evidence).Findings.SingleOrDefault(static each => each.Rule == RuleNames.WorkStalled)?.Text
+        );
+    }
+
     [Fact]
     public void The_broker_whose_clock_differs_from_most_is_named()
     {

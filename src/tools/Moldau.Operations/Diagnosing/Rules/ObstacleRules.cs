@@ -23,6 +23,7 @@ internal static class ObstacleRules
     {
         Explanation found = OfRetention(evidence, obstacle, report.NowMs)
             ?? OfCleaner(obstacle, report.Node)
+            ?? OfDeadline(obstacle)
             ?? OfCompaction(obstacle, report.NowMs);
         return new Finding(
             obstacle.Cause == ObstacleCauses.SmallSegments ? RuleNames.ResourceLeak : RuleNames.WorkStalled,
@@ -132,6 +133,46 @@ internal static class ObstacleRules
         };
     }
 
+    private static Explanation? OfDeadline(LogObstacle obstacle)
+    {
+        Explanation Overdue(string cause, Remedy remedy) =>
+            new(
+                "Replaced values are not erased from",
+                $"{TopicKeys.MaxCompactionLagMs}={obstacle.Value} is exceeded by {Phrases.Time(obstacle.Extent)}, because {cause}",
+                [remedy]
+            );
+        return obstacle.Cause switch
+        {
+            ObstacleCauses.Overdue => Overdue(
+                "the cleaner has not finished the log",
+                new(
+                    "Unless it is about to, raise log.cleaner.threads or log.cleaner.io.max.bytes.per.second, or lower log.cleaner.backoff.ms."
+                )
+            ),
+            ObstacleCauses.OverdueWithoutCleaner => Overdue(
+                "the broker has log.cleaner.enable=false",
+                new("Remove that setting from the file of the broker, and restart it.")
+            ),
+            ObstacleCauses.OverdueByDamage => Overdue(
+                "the log is damaged, or its cleaning has failed",
+                new("The broker's log has the failure. Compaction continues after the repair, or the next pass of the scrubber.")
+            ),
+            ObstacleCauses.OverdueByMove => Overdue(
+                "the log is being moved to another log directory",
+                new("Wait for the move, or raise replica.alter.log.dirs.io.max.bytes.per.second.")
+            ),
+            ObstacleCauses.OverdueByTransaction => Overdue(
+                "a transaction is open",
+                new("Find the transaction, and end it if it hangs.", ShellCommand.Of("cluster producers", obstacle.Topic))
+            ),
+            ObstacleCauses.OverdueBySpace => Overdue(
+                "the volume has too little space for the cleaned segments",
+                new("Free some space, or enlarge the volume.")
+            ),
+            _ => null,
+        };
+    }
+
     private static Explanation OfCompaction(LogObstacle obstacle, long nowMs) =>
         obstacle.Cause switch
         {
@@ -146,12 +187,6 @@ internal static class ObstacleRules
                 $"it stops at offset {obstacle.Extent}, where a transaction is open that last wrote {Phrases.Time(nowMs - obstacle.Value)} ago",
                 [new("Find the transaction, and end it if it hangs.", ShellCommand.Of("cluster producers", obstacle.Topic))],
                 // The rule about the transaction decides when it has been open for too long.
-                Severity.Notice
-            ),
-            ObstacleCauses.IdleSegment => new(
-                "Compaction is overdue in",
-                $"it has {TopicKeys.MaxCompactionLagMs}={obstacle.Value}, but only a new record closes the active segment, and there has been none for {Phrases.Time(obstacle.Extent)}",
-                [new("If old values have to be gone in time, write a record to each partition now and then.")],
                 Severity.Notice
             ),
             _ => new(
