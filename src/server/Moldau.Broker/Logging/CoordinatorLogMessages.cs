@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Moldau.Broker;
@@ -45,6 +46,13 @@ internal static partial class CoordinatorLogMessages
         "Coordinator of {Partition}: the log has records of another producer; loading the partition again"
     )]
     public static partial void CoordinatorOutOfSync(this ILogger logger, string partition);
+
+    [LoggerMessage(
+        12700,
+        LogLevel.Information,
+        "Closing the connection from {Remote}: the offsets that transactional id '{TransactionalId}' has announced have not reached the group coordinator. After a change of the brokers, librdkafka may wait for a stopped one until it reconnects. The transaction continues"
+    )]
+    public static partial void StalledProducerWoken(this ILogger logger, EndPoint remote, string transactionalId);
 
     [LoggerMessage(
         67,

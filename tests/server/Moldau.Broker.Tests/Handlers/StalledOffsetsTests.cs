@@ -18,7 +18,7 @@ public sealed class StalledOffsetsTests
     [InlineData("confluent-kafka-dotnet", true)]
     [InlineData("streamiz-dotnet", true)]
     [InlineData("apache-kafka-java", false)]
-    public void Only_librdkafka_is_disconnected_if_no_EndTxn_follows_its_offsets(string software, bool isClosed) =>
+    public void Only_librdkafka_is_disconnected_if_its_offsets_do_not_arrive(string software, bool isClosed) =>
         ClusterWorld.Run(1, async cluster =>
         {
             (RawClient client, InitProducerIdResponse producer) = await BeginAsync(cluster, software);
@@ -42,6 +42,48 @@ public sealed class StalledOffsetsTests
             await CommitAsync(client, producer);
 
             Assert.True(await client.IsSilentForAsync(Long));
+        });
+
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public void A_producer_whose_offsets_have_arrived_may_work_for_long_before_its_commit(string areVerified) =>
+        ClusterWorld.Run(
+            1,
+            async cluster =>
+            {
+                (RawClient client, InitProducerIdResponse producer) = await BeginAsync(cluster, "librdkafka");
+                await cluster.StopAsync(1);
+                RawClient group = await cluster.ConnectAsync(3);
+
+                // Two transactions, each of which sends offsets twice.
+                for (int sent = 1; sent <= 4; sent++)
+                {
+                    await AddOffsetsAsync(client, producer);
+                    await SendOffsetsAsync(group, producer);
+                    Assert.True(await client.IsSilentForAsync(Long));
+                    if (sent % 2 == 0)
+                        await CommitAsync(client, producer);
+                }
+            },
+            ("transaction.partition.verification.enable", areVerified)
+        );
+
+    [Fact]
+    public void A_producer_is_woken_once_for_each_change_of_the_brokers() => ClusterWorld.Run(1, async cluster =>
+        {
+            (RawClient client, InitProducerIdResponse producer) = await BeginAsync(cluster, "librdkafka");
+            await cluster.StopAsync(1);
+            await AddOffsetsAsync(client, producer);
+            Assert.False(await client.IsSilentForAsync(Long));
+            client = await ConnectAsync(cluster, "librdkafka");
+            await CommitAsync(client, producer);
+
+            await AddOffsetsAsync(client, producer);
+
+            Assert.True(await client.IsSilentForAsync(Long));
+            await cluster.StartAsync(1);
+            Assert.False(await client.IsSilentForAsync(Long));
         });
 
     [Fact]
@@ -69,17 +111,16 @@ public sealed class StalledOffsetsTests
             MetadataImage running = metadata.Image;
             await cluster.StopAsync(1);
             await metadata.WaitUntilAsync(static image => image.Cluster.Broker(1)!.Fenced);
-            var offsets = new TopicPartition("__consumer_offsets", 0);
 
             // The empty image is that of a node that has just started.
             foreach (MetadataImage before in (MetadataImage[])[running, MetadataImage.Empty])
             {
                 var time = new FakeTimeProvider();
-                var stalled = new StalledOffsets(metadata, time, NullLogger.Instance);
-                Assert.False(stalled.IsDue(offsets));
+                var stalled = new StalledOffsets(metadata, static () => true, time, NullLogger.Instance);
+                Assert.False(stalled.IsDue(0));
                 stalled.MetadataChanged(new MetadataDelta(before), metadata.Image);
                 time.Advance(TimeSpan.FromSeconds(seconds));
-                Assert.Equal(isDue, stalled.IsDue(offsets));
+                Assert.Equal(isDue, stalled.IsDue(0));
             }
         });
 
@@ -97,13 +138,32 @@ public sealed class StalledOffsetsTests
                 [3],
             ]
         );
-        RawClient client = await cluster.ConnectAsync(2);
-        await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
+        RawClient client = await ConnectAsync(cluster, software);
         await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
         var init = new InitProducerIdRequest { TransactionalId = "tx", TransactionTimeoutMs = 600_000 };
         InitProducerIdResponse producer = await client.AskAsync(init, 2);
         Assert.Equal(ErrorCode.None, (ErrorCode)producer.ErrorCode);
         return (client, producer);
+    }
+
+    private static async Task<RawClient> ConnectAsync(ClusterWorld cluster, string software)
+    {
+        RawClient client = await cluster.ConnectAsync(2);
+        await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = "1" }, 3);
+        return client;
+    }
+
+    private static async Task SendOffsetsAsync(RawClient group, InitProducerIdResponse producer)
+    {
+        var commit = new TxnOffsetCommitRequest
+        {
+            TransactionalId = "tx",
+            ProducerId = producer.ProducerId,
+            ProducerEpoch = producer.ProducerEpoch,
+            GroupId = "billing",
+            Topics = [new() { Name = "__transaction_state", Partitions = [new() { CommittedOffset = 1 }] }],
+        };
+        Assert.Equal(ErrorCode.None, (ErrorCode)(await group.AskAsync(commit, 3)).Topics[0].Partitions[0].ErrorCode);
     }
 
     private static async Task AddOffsetsAsync(RawClient client, InitProducerIdResponse producer)

@@ -41,6 +41,9 @@ internal sealed class TransactionCoordinator(
             )
         );
 
+    /// <summary>Gets or sets what is called when the leader of some partitions asks whether a transaction has them.</summary>
+    public Action<TransactionOwner, IReadOnlyList<TopicPartition>> Verifying { get; set; } = static (_, _) => { };
+
     /// <summary>Gives a transactional id to a producer.</summary>
     public async Task<InitProducerIdResponse> InitProducerIdAsync(InitProducerIdRequest request)
     {
@@ -79,12 +82,15 @@ internal sealed class TransactionCoordinator(
         );
 
     /// <summary>Returns whether a transaction has partitions: an error for each, in their order.</summary>
-    public Task<List<ErrorCode>> VerifyAsync(TransactionOwner owner, IReadOnlyList<TopicPartition> partitions) =>
-        Shards.ExecuteAsync(
+    public Task<List<ErrorCode>> VerifyAsync(TransactionOwner owner, IReadOnlyList<TopicPartition> partitions)
+    {
+        Verifying(owner, partitions);
+        return Shards.ExecuteAsync(
             owner.TransactionalId,
             (shard, now, token) => shard.VerifyPartitions(now, owner, partitions, token),
             error => Enumerable.Repeat(error, partitions.Count).ToList()
         );
+    }
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<MarkerHold>> HoldAsync(long id, TimeSpan time) =>

@@ -41,7 +41,7 @@ internal sealed class AddOffsetsToTxnHandler(
             var offsets = new TopicPartition(TopicNames.ConsumerOffsets, groups.Shards.PartitionOf(request.GroupId));
             error = await transactions.AddAsync(owner, [offsets], clientVersion: 0);
             if (error == ErrorCode.None)
-                stalled.Watch(context.Connection, offsets);
+                stalled.Expect(context.Connection, owner, transactions.Shards.PartitionOf(owner.TransactionalId), offsets.Partition);
         }
 
         context.Response.ErrorCode = (short)TransactionErrors.For(error, context.Version >= FencedSince);

@@ -13,18 +13,20 @@ namespace Moldau.Broker.Handlers;
 /// INVALID_PRODUCER_ID_MAPPING, INVALID_TXN_STATE, CONCURRENT_TRANSACTIONS, PRODUCER_FENCED (before v2 INVALID_PRODUCER_EPOCH),
 /// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class EndTxnHandler(TransactionCoordinator transactions) : ApiHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn, 0, 5)
+internal sealed class EndTxnHandler(TransactionCoordinator transactions, StalledOffsets stalled)
+    : ApiHandler<EndTxnRequest, EndTxnResponse>(ApiKey.EndTxn, 0, 5)
 {
     private const short FencedSince = 2,
         OwnEpochsSince = 5;
 
     protected internal override async ValueTask HandleAsync(Context context)
     {
-        context.Connection.OffsetsWatch?.Dispose();
         EndTxnRequest request = context.Request;
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, request.TransactionalId);
         if (refusal == ErrorCode.None && request.TransactionalId.Length == 0)
             refusal = ErrorCode.InvalidRequest;
+        if (refusal == ErrorCode.None && context.Connection.IsLibrdkafka)
+            stalled.Ended(request.TransactionalId);
         short clientVersion = context.Version >= OwnEpochsSince ? TransactionVersions.WithOwnEpochs : (short)0;
         EndTxnResponse answer = refusal != ErrorCode.None ? Refused(refusal) : await transactions.EndAsync(request, clientVersion, Refused);
         context.Response.ErrorCode = (short)TransactionErrors.For((ErrorCode)answer.ErrorCode, context.Version >= FencedSince);

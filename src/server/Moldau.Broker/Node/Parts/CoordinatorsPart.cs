@@ -19,13 +19,13 @@ namespace Moldau.Broker.Node.Parts;
 internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, TopicsPart topics) : NodePart, IMetadataObserver
 {
     private readonly CommitOverlaps overlaps = new(node.Events, node.Scheduler.Time);
-    private readonly StalledOffsets stalled = new(node.Metadata, node.Scheduler.Time, node.Logger);
+    private StalledOffsets? stalled;
     private ProducerIdAllocator? producerIds;
 
     /// <summary>Gets the coordinators. Set by the start.</summary>
     public NodeCoordinators Coordinators { get; private set; } = null!;
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => [.. Coordinators.MetadataObservers, stalled, this];
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [.. Coordinators.MetadataObservers, stalled!, this];
 
     public override IEnumerable<ApiHandler> Handlers
     {
@@ -68,9 +68,9 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                     node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)
                 ),
                 new AddPartitionsToTxnHandler(transactions, node.Metadata, node.Scheduler),
-                new AddOffsetsToTxnHandler(transactions, groups, creation, stalled),
+                new AddOffsetsToTxnHandler(transactions, groups, creation, stalled!),
                 new TxnOffsetCommitHandler(groups, known, new OffsetVerification(groups, finder, Coordinators.Verifier, AreVerified)),
-                new EndTxnHandler(transactions),
+                new EndTxnHandler(transactions, stalled!),
                 new WriteTxnMarkersHandler(Coordinators.Markers),
                 new DescribeTransactionsHandler(transactions),
                 new ListTransactionsHandler(transactions),
@@ -115,11 +115,17 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             node.Events,
             node.Memory
         );
+        stalled = new StalledOffsets(node.Metadata, AreVerified, node.Scheduler.Time, node.Logger);
+        Coordinators.Transactions.Verifying = stalled.Arrived;
         topics.AutoCreation.InternalTopics = [.. topics.AutoCreation.InternalTopics, .. Coordinators.Topics];
         return Task.CompletedTask;
     }
 
-    public override void Sweep() => overlaps.Sweep();
+    public override void Sweep()
+    {
+        overlaps.Sweep();
+        stalled?.Sweep();
+    }
 
     public override Task StopAsync(bool clean) => Coordinators is null ? Task.CompletedTask : Coordinators.StopAsync();
 

@@ -137,9 +137,6 @@ internal sealed class ClientConnection : IResponseOwner
         SoftwareVersion.Contains("rdkafka", StringComparison.OrdinalIgnoreCase)
         || Array.Exists(LibrdkafkaNames, name => SoftwareName.Contains(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Gets or sets the timer that runs from a producer's AddOffsetsToTxn until its EndTxn.</summary>
-    public ITimer? OffsetsWatch { get; set; }
-
     /// <summary>Gets or sets whether a ConsumerGroupHeartbeat has been accepted on this connection.</summary>
     public bool HasConsumerHeartbeat { get; set; }
 
