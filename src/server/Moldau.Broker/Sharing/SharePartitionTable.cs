@@ -24,6 +24,9 @@ internal sealed class SharePartitionTable(
     /// <summary>Gets the share partitions that have not ended, with those that are being loaded.</summary>
     public IEnumerable<HostedSharePartition> All => shares.Values.Where(static share => !share.HasEnded);
 
+    /// <summary>Returns the groups of <see cref="All"/>.</summary>
+    public HashSet<string> ServedGroups() => [.. All.Select(static share => share.Key.GroupId)];
+
     /// <summary>Returns a share partition that has been fetched from; null if there is none.</summary>
     public HostedSharePartition? Find(SharePartitionKey key) =>
         shares.TryGetValue(key, out HostedSharePartition? share) && !share.HasEnded ? share : null;

@@ -5,11 +5,9 @@ using Moldau.Coordinators.Sharing;
 namespace Moldau.Broker.Sharing;
 
 /// <summary>Counts what share groups do on this node. Thread-safe.</summary>
+/// <remarks>A group gets counts only with a share partition, and <c>group.share.max.share.sessions</c> limits the groups that have one.</remarks>
 internal sealed class ShareStatistics(TimeProvider time)
 {
-    /// <summary>Maximum number of groups with their own counts. Clients choose the names. Further ones count as the empty name.</summary>
-    private const int GroupsMax = 1000;
-
     /// <summary>How long the counts of a group outlast its share partitions, so that a scrape each minute gets the final ones.</summary>
     private static readonly TimeSpan Lingering = TimeSpan.FromSeconds(90);
 
@@ -18,9 +16,6 @@ internal sealed class ShareStatistics(TimeProvider time)
 
     /// <summary>Gets how long the states of share partitions were loaded.</summary>
     public RecentDurations LoadTimes { get; } = new(time);
-
-    /// <summary>Gets the counts by group.</summary>
-    public IEnumerable<KeyValuePair<string, ShareGroupCounts>> Groups => groups;
 
     /// <summary>Counts records that members have acknowledged.</summary>
     public void Acknowledged(IReadOnlyList<Acknowledgement> acknowledgements)
@@ -39,15 +34,19 @@ internal sealed class ShareStatistics(TimeProvider time)
     /// <summary>Returns the counts of a group, which begin at 0.</summary>
     public ShareGroupCounts Of(string groupId)
     {
-        string name = groups.ContainsKey(groupId) || groups.Count < GroupsMax ? groupId : "";
-        ShareGroupCounts counts = groups.GetOrAdd(name, _ => new ShareGroupCounts { UsedAt = time.GetTimestamp() });
+        ShareGroupCounts counts = groups.GetOrAdd(groupId, _ => new ShareGroupCounts { UsedAt = time.GetTimestamp() });
         counts.UsedAt = time.GetTimestamp();
         return counts;
     }
 
+    /// <summary>Returns the counts that are reported: of the groups that are served, and the final ones of others unless they are 0.</summary>
+    /// <param name="served">The groups that have a share partition here.</param>
+    public IEnumerable<KeyValuePair<string, ShareGroupCounts>> Report(IReadOnlySet<string> served) =>
+        groups.Where(group => served.Contains(group.Key) || !group.Value.IsZero);
+
     /// <summary>Removes the counts of groups that have left this node.</summary>
     /// <param name="served">The groups that have a share partition here.</param>
-    public void Sweep(IEnumerable<string> served)
+    public void Sweep(IReadOnlySet<string> served)
     {
         foreach (string groupId in served)
             Of(groupId);
@@ -70,6 +69,9 @@ internal sealed class ShareGroupCounts
 
     /// <summary>Gets the counts of the dead letter topic; null before the first write to it.</summary>
     public DeadLetterCounts? DeadLetters => deadLetters;
+
+    /// <summary>Gets whether nothing was counted.</summary>
+    public bool IsZero => deadLetters is null && !lost.AsSpan().ContainsAnyExcept(0);
 
     /// <summary>Returns the counts of the dead letter topic for a write.</summary>
     public DeadLetterCounts CountDeadLetters() => LazyInitializer.EnsureInitialized(ref deadLetters, static () => new DeadLetterCounts());

@@ -67,6 +67,37 @@ public sealed class ChurnTests
     }
 
     [Fact]
+    public void Share_groups_that_are_gone_have_no_series_and_leave_the_next_group_its_name() =>
+        NodeWorld.Run(
+            static async world =>
+            {
+                Uuid topic = await world.CreateTopicAsync("t");
+                RawClient client = await world.ConnectAsync();
+                await new GroupApiClient(client, "").FindCoordinatorAsync(4, 0, "g");
+                await world.Scheduler.Delay(TimeSpan.FromSeconds(2));
+                foreach (int[] numbers in Enumerable.Range(0, 1000).Chunk(50))
+                {
+                    foreach (ShareMember member in await Task.WhenAll(numbers.Select(i => JoinShareGroupAsync(world, topic, $"{Gone}{i}"))))
+                        await member.CloseAsync();
+                }
+
+                await world.Scheduler.Delay(TimeSpan.FromSeconds(1));
+
+                await JoinShareGroupAsync(world, topic, "next");
+
+                string[] series =
+                [
+                    .. (await ScrapeAsync(world)).Names.Where(static each =>
+                        each.StartsWith("moldau_share_lost", StringComparison.Ordinal)
+                    ),
+                ];
+                Assert.Equal(3, series.Length);
+                Assert.All(series, static each => Assert.Contains("group=\"next\"", each, StringComparison.Ordinal));
+            },
+            Settings
+        );
+
+    [Fact]
     public void Scrapes_do_not_keep_the_series_of_an_idle_client_with_a_quota() =>
         NodeWorld.Run(
             static async world =>
@@ -272,6 +303,23 @@ public sealed class ChurnTests
             1
         );
         await ConfigureAsync(client, group, ("share.auto.offset.reset", null), ("errors.deadletterqueue.topic.name", null));
+    }
+
+    private static async Task<ShareMember> JoinShareGroupAsync(NodeWorld world, Uuid topic, string group)
+    {
+        RawClient client = await world.ConnectAsync();
+        var join = new ShareGroupHeartbeatRequest
+        {
+            GroupId = group,
+            MemberId = "m",
+            SubscribedTopicNames = ["t"],
+        };
+        Assert.Equal(0, (await client.AskAsync(join, 1)).ErrorCode);
+        await client.CloseAsync();
+        await world.Scheduler.Delay(TimeSpan.FromSeconds(2));
+        ShareMember member = await ShareMember.ConnectAsync(world, "m", group);
+        await member.FetchAsync(topic, 500);
+        return member;
     }
 
     private static async Task ConfigureAsync(RawClient client, string group, params (string Name, string? Value)[] settings)

@@ -81,7 +81,7 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
 
     private void AddLosses(MetricSink sink)
     {
-        foreach ((string group, ShareGroupCounts counts) in statistics.Groups)
+        foreach ((string group, ShareGroupCounts counts) in statistics.Report(partitions.ServedGroups()))
         {
             foreach (ShareLossCause cause in Enum.GetValues<ShareLossCause>())
                 sink.Add(counts.LostTo(cause), [new("group", group), new("cause", LabelOf(cause))]);
@@ -99,7 +99,7 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
     private MetricFamily OfDeadLetters(string name, string unit, string help, Func<DeadLetterCounts, long> value) =>
         Counter($"{Group}DeadLetterQueue{name}", unit, help, sink =>
             sink.AddEach(
-                statistics.Groups,
+                statistics.Report(partitions.ServedGroups()),
                 each => each.Value.DeadLetters is { } counts ? value(counts) : null,
                 "group",
                 static each => each.Key

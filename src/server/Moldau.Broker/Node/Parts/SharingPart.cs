@@ -76,7 +76,7 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
         return Task.CompletedTask;
     }
 
-    public override void Sweep() => statistics.Sweep(shares?.All.Select(static share => share.Key.GroupId) ?? []);
+    public override void Sweep() => statistics.Sweep(shares?.ServedGroups() ?? []);
 
     public override async Task StopAsync(bool clean)
     {
