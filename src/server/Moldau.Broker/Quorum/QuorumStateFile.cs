@@ -22,11 +22,11 @@ internal sealed class QuorumStateFile(IFileSystem files, string folder)
 
     /// <summary>Reads the file from the device, because the page cache could hide damage. Returns the initial state if it does not exist.</summary>
     /// <exception cref="MetadataLogCorruptException">The file is damaged.</exception>
-    public ElectionState Read()
+    public (ElectionState State, int[] StaticVoters) Read()
     {
         string path = Path.Join(folder, Name);
         if (!files.FileExists(path))
-            return ElectionState.Initial;
+            return (ElectionState.Initial, []);
         using IFile file = files.OpenUncached(path);
         string text = Encoding.UTF8.GetString(AtomicFile.ReadAll(file, path, BytesMax));
         try
@@ -42,7 +42,8 @@ internal sealed class QuorumStateFile(IFileSystem files, string folder)
             using JsonDocument document = JsonDocument.Parse(json.ToJsonString());
             state.ReadJson(document.RootElement, version);
             ReplicaKey? voted = state.VotedId < 0 ? null : new ReplicaKey(state.VotedId, state.VotedDirectoryId);
-            return new ElectionState(state.LeaderEpoch, state.LeaderId, voted);
+            int[] voters = [.. state.CurrentVoters?.Select(static voter => voter.VoterId) ?? []];
+            return (new ElectionState(state.LeaderEpoch, state.LeaderId, voted), voters);
         }
         catch (Exception broken)
             when (broken is JsonException or InvalidOperationException or FormatException or InvalidCastException or ArgumentException)

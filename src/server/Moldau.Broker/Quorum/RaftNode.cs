@@ -330,7 +330,11 @@ public sealed class RaftNode
         ReplicaLoss loss = promises.LossOf(recovery.Log.End);
         // The lost records may have the voters. Their leader introduces itself.
         if (loss.HasAllRecords)
+        {
+            RequireStaticVoters(recovery.Voters.Current, promises.StaticVoters);
             CheckVoters(recovery.Voters.Current);
+        }
+
         Bootstrap = snapshots.Latest is null or { Id.Offset: 0 } ? BootstrapRecords.Read(files, options.MetadataDirectory, snapshots) : [];
         HadForgotten = promises.Current.HasForgotten;
         RaftOptions coreOptions = options.Core with { CommittedBefore = promises.Current.Committed, HadForgotten = HadForgotten };
@@ -406,6 +410,18 @@ public sealed class RaftNode
         );
         repair = new MetadataRepair(core, replica, suspicions, SnapshotDemand, disk, clock);
         healing = new LogHealing(core, options, replica, messenger, disk, clock, logger);
+    }
+
+    // The node would follow the leader as an observer, and look healthy. The quorum would end when too few voters are left.
+    private void RequireStaticVoters(VoterSet current, int[] former)
+    {
+        if (current.Count == 0 && former.Contains(options.NodeId.Value))
+            throw new NodeStartException(
+                $"controller.quorum.voters is missing, but this node is one of the static voters {string.Join(", ", former.Order())}, and "
+                    + "its metadata log has no voters yet (kraft.version 0). It would stop voting, and the KRaft quorum would lose its majority. "
+                    + "Set controller.quorum.voters again, start the node, and run 'moldau cluster set-feature kraft.version=1'. "
+                    + "When all voters have that change, controller.quorum.bootstrap.servers can replace the key"
+            );
     }
 
     private void CheckVoters(VoterSet current)

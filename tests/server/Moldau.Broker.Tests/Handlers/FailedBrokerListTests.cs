@@ -28,6 +28,28 @@ public sealed class FailedBrokerListTests
             Assert.DoesNotContain((await client.AskAsync(new MetadataRequest(), 12)).Brokers, static broker => broker.NodeId == 1);
         });
 
+    // So it is for a moment while all nodes stop.
+    [Fact]
+    public void A_node_lists_itself_if_all_brokers_are_fenced() => ClusterWorld.Run(1, brokers: 1, controllers: 1, static async cluster =>
+        {
+            await cluster.StartAllAsync(1, 2);
+            RawClient client = await cluster.ConnectAsync(1),
+                controller = await cluster.ConnectAsync(2, ClusterWorld.ControllerPort);
+            var fence = new BrokerHeartbeatRequest
+            {
+                BrokerId = 1,
+                BrokerEpoch = cluster.Node(1).Context.BrokerEpoch,
+                WantFence = true,
+            };
+            Assert.True((await controller.AskAsync(fence, 0)).IsFenced);
+            await cluster.Node(1).Context.Metadata.WaitUntilAsync(static image => image.Cluster.Broker(1)!.Fenced);
+
+            MetadataResponse response = await client.AskAsync(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
+
+            MetadataResponse.MetadataResponseBroker self = Assert.Single(response.Brokers);
+            Assert.Equal((-1, 1, "node1", 9092), (response.ControllerId, self.NodeId, self.Host, self.Port));
+        });
+
     // An admin client sends the same request as a producer, and its ListGroups would wait for the stopped broker.
     [Theory]
     [InlineData(false)]

@@ -17,7 +17,7 @@ namespace Moldau.Broker.Tests.Node;
 /// </summary>
 internal sealed class ClusterWorld : IDisposable
 {
-    private const int ClientPort = 9092,
+    public const int ClientPort = 9092,
         ControllerPort = 9093;
     private const string ClusterId = "4L6g3nShT-eMCtK--X86sw";
 
@@ -45,6 +45,9 @@ internal sealed class ClusterWorld : IDisposable
 
     /// <summary>Gets or sets what receives the failure of a start; null: it fails the test.</summary>
     public Action<IOException>? StartFailed { get; set; }
+
+    /// <summary>Gets or sets what is called if a node refuses to start; null if that fails the test.</summary>
+    public Action<NodeStartException>? StartRefused { get; set; }
 
     /// <summary>Gets or sets a function that returns the logger factory of each node that is started; null for none.</summary>
     public Func<int, ILoggerFactory>? Logs { get; set; }
@@ -195,6 +198,10 @@ internal sealed class ClusterWorld : IDisposable
             {
                 StartFailed(failure);
             }
+            catch (NodeStartException refusal) when (StartRefused is not null)
+            {
+                StartRefused(refusal);
+            }
         });
     }
 
@@ -213,8 +220,8 @@ internal sealed class ClusterWorld : IDisposable
     }
 
     /// <summary>Connects a client to a node.</summary>
-    public async Task<RawClient> ConnectAsync(int id) =>
-        new(await World.Driver.Transport.ConnectAsync($"node{id}", ClientPort, default), World.Driver.Scheduler);
+    public async Task<RawClient> ConnectAsync(int id, int port = ClientPort) =>
+        new(await World.Driver.Transport.ConnectAsync($"node{id}", port, default), World.Driver.Scheduler);
 
     public void Dispose() => World.Dispose();
 

@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
+using Moldau.Broker.Requests.Connections;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -22,6 +23,7 @@ internal sealed class MetadataHandler(
     TopicAutoCreation autoCreation,
     string clusterId,
     LeaderDirections leaders,
+    int nodeId,
     RecentlyFenced? failed = null
 ) : ApiHandler<MetadataRequest, MetadataResponse>(ApiKey.Metadata, 0, 13)
 {
@@ -31,6 +33,8 @@ internal sealed class MetadataHandler(
     {
         context.TryFail(error);
         RefuseTopics((Context)context, error);
+        if (error != ErrorCode.IllegalSaslState)
+            AddBrokers((Context)context, metadata.Image);
     }
 
     protected internal override ValueTask HandleAsync(Context context)
@@ -114,25 +118,42 @@ internal sealed class MetadataHandler(
 
     private void AddCluster(Context context, MetadataImage image)
     {
+        context.Response.ClusterId = clusterId;
+        AddBrokers(context, image);
+        if (context.Request.IncludeClusterAuthorizedOperations)
+            context.Response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster(context.Access);
+    }
+
+    private void AddBrokers(Context context, MetadataImage image)
+    {
         MetadataResponse response = context.Response;
-        response.ClusterId = clusterId;
+        ListenerEndpoint listener = context.Connection.Listener;
         foreach (BrokerRegistration broker in image.Cluster.Brokers.Values)
         {
             bool isListed = !broker.Fenced || failed?.IsListed(broker.Id, context.Connection) == true;
-            if (!isListed || MetadataCache.EndpointOf(broker, context.Connection.Listener.Name) is not { } endpoint)
+            if (!isListed || MetadataCache.EndpointOf(broker, listener.Name) is not { } endpoint)
                 continue;
-            MetadataResponse.MetadataResponseBroker node = response.Brokers.Add();
-            node.NodeId = broker.Id;
-            node.Host = endpoint.Host;
-            node.Port = endpoint.Port;
-            node.Rack = broker.Rack;
+            AddBroker(response, broker.Id, endpoint.Host, endpoint.Port, broker.Rack);
             // Clients send admin requests to this broker. Every broker passes them to the controller, so the first live one will do.
             if (response.ControllerId < 0 && !broker.Fenced)
                 response.ControllerId = broker.Id;
         }
 
-        if (context.Request.IncludeClusterAuthorizedOperations)
-            response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster(context.Access);
+        // While all nodes stop, all are fenced. librdkafka closes each broker that a response leaves out, and may then never connect again.
+        if (response.Brokers.Count == 0 && listener.AdvertisedHost is { Length: > 0 } host)
+        {
+            int port = listener.AdvertisedPort == 0 ? listener.Port : listener.AdvertisedPort;
+            AddBroker(response, nodeId, host, port, image.Cluster.Broker(nodeId)?.Rack);
+        }
+    }
+
+    private static void AddBroker(MetadataResponse response, int id, string host, int port, string? rack)
+    {
+        MetadataResponse.MetadataResponseBroker node = response.Brokers.Add();
+        node.NodeId = id;
+        node.Host = host;
+        node.Port = port;
+        node.Rack = rack;
     }
 
     private void AddRequested(

@@ -152,6 +152,8 @@ internal sealed class ListenersPart(
             listener,
             new ListenerEndpoint(listener.Name, listener.SecurityProtocol, listener.Host, listener.Port, kind)
             {
+                AdvertisedHost = listener.IsAdvertised ? listener.AdvertisedHost : null,
+                AdvertisedPort = listener.AdvertisedPort,
                 Tls = encryption,
                 Authenticator =
                     listener.SecurityProtocol.StartsWith("SASL_", StringComparison.Ordinal) ? sasl!.Create(listener.Name)

@@ -33,7 +33,7 @@ internal sealed class TopicsPart(
 
     public override IEnumerable<ApiHandler> Handlers =>
         [
-            new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId, Leaders, failed),
+            new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId, Leaders, node.Options.NodeId, failed),
             CreateDescribeCluster(storage.Identity.ClusterId),
             new DescribeTopicPartitionsHandler(node.Metadata, Leaders, () =>
                 node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)

@@ -60,6 +60,9 @@ internal sealed class PromiseStore : IDisposable
     /// </summary>
     public bool IsComplete { get; }
 
+    /// <summary>Gets the voters that <c>quorum-state</c> had when it was last read. It lists them only before kraft.version 1.</summary>
+    public int[] StaticVoters { get; private set; } = [];
+
     /// <summary>Gets the damage that the start has found.</summary>
     public IReadOnlyList<Flaw> Flaws => flaws;
 
@@ -195,7 +198,10 @@ internal sealed class PromiseStore : IDisposable
         isDamaged = false;
         try
         {
-            return files.FileExists(electionPath) ? election.Read() : null;
+            if (!files.FileExists(electionPath))
+                return null;
+            (ElectionState state, StaticVoters) = election.Read();
+            return state;
         }
         catch (IOException damaged) when (damaged is MetadataLogCorruptException or CheckpointException)
         {

@@ -11,6 +11,12 @@ namespace Moldau.Broker.Requests.Connections;
 /// <param name="Kind">The APIs that are served: the broker's, the controller's, or both.</param>
 internal sealed record ListenerEndpoint(string Name, string SecurityProtocol, string Host, int Port, ListenerKind Kind)
 {
+    /// <summary>Gets the host that clients connect to; null if the listener is not advertised.</summary>
+    public string? AdvertisedHost { get; init; }
+
+    /// <summary>Gets the port that clients connect to; 0 for <see cref="Port"/>.</summary>
+    public int AdvertisedPort { get; init; }
+
     /// <summary>Gets how the connections of this listener are encrypted; null: not at all.</summary>
     public ListenerTls? Tls { get; init; }
 
