@@ -1,5 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Schemas;
+using Moldau.Client.Schemas.Registry;
+using Moldau.Client.Security;
 using Moldau.Commands;
 using Moldau.Configuration;
 using Moldau.Operations;
@@ -79,7 +81,7 @@ internal static class RegistryProperties
         try
         {
 #pragma warning disable RS0030 // Certificates are valid by the clock of the system.
-            return new RegistryTls(get, TimeProvider.System);
+            return new RegistryTls(ClientSecurity.FromProperties(get).Tls, TimeProvider.System);
 #pragma warning restore RS0030
         }
         catch (FormatException e)

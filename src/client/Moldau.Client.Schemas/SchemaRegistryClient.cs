@@ -26,6 +26,7 @@ public sealed class SchemaRegistryClient : IDisposable
     private readonly ConcurrentDictionary<SchemaIdentifier, bool> foreign = new();
 
     /// <summary>Initializes a client.</summary>
+    /// <exception cref="FormatException">A keystore or truststore of <see cref="SchemaRegistryOptions.Tls"/> cannot be read.</exception>
     public SchemaRegistryClient(SchemaRegistryOptions options)
     {
         Options = options;

@@ -1,3 +1,4 @@
+using Moldau.Client.Security;
 using Moldau.Client.Waiting;
 
 namespace Moldau.Client.Schemas;
@@ -60,7 +61,12 @@ public sealed record SchemaRegistryOptions
     /// </summary>
     public IReadOnlyCollection<string> WaivedRules { get; init; } = [];
 
-    /// <summary>Gets a handler for requests, for example one with certificates.</summary>
+    /// <summary>
+    /// Gets the certificates for addresses with <c>https</c> (<c>schema.registry.ssl.…</c>). Default: the CAs of the system are trusted.
+    /// </summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>Gets a handler for requests, for example one with a proxy. It brings its own certificates instead of <see cref="Tls"/>.</summary>
     public HttpMessageHandler? Handler { get; init; }
 
     /// <summary>Gets what errors name instead of the request, if <see cref="Handler"/> answers without a server.</summary>
@@ -107,6 +113,7 @@ public sealed record SchemaRegistryOptions
             User = login?[0],
             Password = login is [_] ? throw new FormatException("basic.auth.user.info: expected user:password") : login?[1],
             Token = properties["bearer.auth.token"] is { } token ? _ => ValueTask.FromResult(token) : null,
+            Tls = TlsOf(properties),
             AutoRegister = properties.GetFlag("auto.register.schemas") ?? options.AutoRegister,
             UseLatestVersion = properties.GetFlag("use.latest.version") ?? options.UseLatestVersion,
             Normalize = properties.GetFlag("normalize.schemas") ?? options.Normalize,
@@ -117,6 +124,18 @@ public sealed record SchemaRegistryOptions
             RetryPause = properties.GetTime("retries.wait.ms") ?? options.RetryPause,
             RequestTimeout = properties.GetTime("http.read.timeout.ms", minimum: 1) ?? options.RequestTimeout,
         };
+    }
+
+    private static TlsOptions? TlsOf(KafkaProperties properties)
+    {
+        try
+        {
+            return properties.ToRegistryTls();
+        }
+        catch (FormatException invalid)
+        {
+            throw new FormatException(KafkaProperties.RegistryPrefix + invalid.Message, invalid);
+        }
     }
 
     // Java's serializers take the names of their classes.

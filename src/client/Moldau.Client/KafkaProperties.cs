@@ -22,6 +22,9 @@ namespace Moldau.Client;
 /// </remarks>
 public sealed class KafkaProperties
 {
+    /// <summary>What precedes the names <c>ssl.…</c> for a schema registry.</summary>
+    internal const string RegistryPrefix = "schema.registry.";
+
     private readonly Dictionary<string, string> given;
     private readonly Dictionary<string, string> values;
     private readonly bool isExact;
@@ -141,6 +144,7 @@ public sealed class KafkaProperties
         "retries.wait.ms",
         "http.read.timeout.ms",
         "moldau.waived.rules",
+        .. Names.Where(static name => name.StartsWith("ssl.", StringComparison.Ordinal)).Select(static name => RegistryPrefix + name),
     ];
 
     /// <summary>Gets the names in this set that have no effect.</summary>
@@ -169,6 +173,13 @@ public sealed class KafkaProperties
     /// <summary>Returns the security options.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>
     public ClientSecurity ToSecurity() => ApplyKeysTo(new ClientSecurity());
+
+    /// <summary>Returns the options of the properties <c>schema.registry.ssl.…</c>; null if there are none.</summary>
+    /// <exception cref="FormatException">A property has an invalid value. The message has its name without the prefix.</exception>
+    internal TlsOptions? ToRegistryTls() =>
+        values.Keys.Any(static name => name.StartsWith($"{RegistryPrefix}ssl.", StringComparison.Ordinal))
+            ? new TlsOptions().With(name => values.GetValueOrDefault(RegistryPrefix + name))
+            : null;
 
     /// <summary>Returns options in which the properties replace values. <c>bootstrap.servers</c> is left to the caller.</summary>
     /// <exception cref="FormatException">A property has an invalid value.</exception>

@@ -41,6 +41,7 @@ internal static class PropertyNames
         ["ssl.key.pem"] = ("ssl.keystore.key", null),
         ["schema.registry.basic.auth.user.info"] = ("basic.auth.user.info", null),
         ["schema.registry.basic.auth.credentials.source"] = ("basic.auth.credentials.source", null),
+        ["schema.registry.ssl.ca.location"] = ("schema.registry.ssl.truststore.location", null),
         ["subject.name.strategy"] = ("value.subject.name.strategy", null),
     };
 
@@ -50,6 +51,7 @@ internal static class PropertyNames
         ["enable.auto.offset.store"] = "false",
         ["enable.partition.eof"] = "false",
         ["enable.ssl.certificate.verification"] = "true",
+        ["schema.registry.enable.ssl.certificate.verification"] = "true",
         ["enable.delivery.reports"] = "true",
         ["api.version.request"] = "true",
         ["sasl.oauthbearer.method"] = "oidc",

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Moldau.Client;
+using Moldau.Client.Schemas.Registry;
+using Moldau.Client.Security;
 using Moldau.Commands.Connecting;
 using Moldau.Operations;
 using Moldau.Operations.Connectors;
 using Moldau.Output;
-using Moldau.Registries;
 
 namespace Moldau.Commands.Connectors;
 
@@ -46,7 +47,7 @@ internal static class ConnectAddress
         try
         {
             RegistryTls? tls = address.Contains("https://", StringComparison.OrdinalIgnoreCase)
-                ? new(name => properties.GetText(Prefix + name), time)
+                ? new(ClientSecurity.FromProperties(name => properties.GetText(Prefix + name)).Tls, time)
                 : null;
             return new(address, TimeArgument.Wait(Session.TimeoutOption.Name, parsed.GetValue(Session.TimeoutOption)), time, tls)
             {

@@ -31,7 +31,7 @@ internal sealed class RegistryHttp : IDisposable
         time = options.Time ?? TimeProvider.System;
 #pragma warning restore RS0030
         client = DirectHttp.CreateClient(
-            options.Handler ?? new DirectHttp(),
+            options.Handler ?? HandlerOf(options),
             options.RequestTimeout,
             Limits.ResponseBytes,
             ownsHandler: options.Handler is null
@@ -78,6 +78,25 @@ internal sealed class RegistryHttp : IDisposable
     }
 
     public void Dispose() => client.Dispose();
+
+    private static HttpMessageHandler HandlerOf(SchemaRegistryOptions options)
+    {
+        if (options.Tls is null || options.Addresses.All(static address => address.Scheme != Uri.UriSchemeHttps))
+            return new DirectHttp();
+        try
+        {
+#pragma warning disable RS0030 // Certificates are valid by the clock of the system.
+            return new RegistryTls(options.Tls, TimeProvider.System);
+#pragma warning restore RS0030
+        }
+        catch (FormatException unreadable)
+        {
+            throw new FormatException(
+                $"the certificates for the schema registry (schema.registry.ssl.…): {unreadable.Message}",
+                unreadable
+            );
+        }
+    }
 
     private async Task<T> SendAsync<T>(
         Uri address,

@@ -17,6 +17,7 @@ namespace Moldau.Connect.Avro;
 internal sealed class AvroConverter : Converter
 {
     private const int InvalidSchema = 42201;
+    private const string RegistryPrefix = "schema.registry.";
 
     public static readonly ConfigDef Config = new ConfigDef()
         .Require("schema.registry.url", ConfigType.String, "The addresses of the registry.")
@@ -39,6 +40,7 @@ internal sealed class AvroConverter : Converter
         .Define("basic.auth.user.info", ConfigType.Password, null, "The login, as user:password.")
         .Define("schema.registry.basic.auth.user.info", ConfigType.Password, null, "The older name of basic.auth.user.info.")
         .Define("bearer.auth.token", ConfigType.Password, null, "A fixed token.")
+        .Include(TlsKeys(), RegistryPrefix)
         .Define(
             "max.retries",
             ConfigType.Int,
@@ -67,7 +69,13 @@ internal sealed class AvroConverter : Converter
             properties.TryAdd("basic.auth.user.info", login);
         try
         {
-            serde = new(SchemaRegistryClient.Create(new KafkaProperties(properties)), new(config));
+            // The worker checks the paths of files only under Kafka's names, so no other spelling may name one.
+            var declared = new KafkaProperties(properties.Where(static each => Config.Find(each.Key) is not null));
+            var options = SchemaRegistryOptions.From(new KafkaProperties(properties)) with
+            {
+                Tls = SchemaRegistryOptions.From(declared).Tls,
+            };
+            serde = new(new SchemaRegistryClient(options), new(config));
         }
         catch (Exception invalid) when (invalid is FormatException or ArgumentException)
         {
@@ -118,6 +126,18 @@ internal sealed class AvroConverter : Converter
     {
         serde.Registry.Dispose();
         base.Dispose();
+    }
+
+    private static ConfigDef TlsKeys()
+    {
+        var keys = new ConfigDef();
+        foreach (string name in KafkaProperties.Names.Where(static name => name.StartsWith("ssl.", StringComparison.Ordinal)))
+        {
+            bool isSecret = name is "ssl.keystore.key" || name.EndsWith(".password", StringComparison.Ordinal);
+            keys.Define(name, isSecret ? ConfigType.Password : ConfigType.String, null, $"As {name} of a client, for the registry.");
+        }
+
+        return keys;
     }
 
     // Only the registry's own codes prove that a schema is unknown or refused. A bare 404 may come from a proxy, or a wrong address.

@@ -4,9 +4,10 @@ using System.Text;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Client.Schemas.Registry;
+using Moldau.Client.Security;
 using Moldau.Commands;
 using Moldau.Processes;
-using Moldau.Registries;
 
 namespace Moldau.Cli.Tests.Securing;
 
@@ -44,7 +45,7 @@ public sealed class CertificateRotationTests : IAsyncDisposable
         await StartAsync();
         // It trusts the first CA, and is used again when the nodes have the second.
         using var https = new HttpClient(
-            new RegistryTls(name => name == "ssl.truststore.location" ? Path.Combine(Live, "ca.crt") : null, TimeProvider.System)
+            new RegistryTls(new TlsOptions { TrustStoreLocation = Path.Combine(Live, "ca.crt") }, TimeProvider.System)
         );
         await AssertServesAsync(https);
         using var done = new CancellationTokenSource();

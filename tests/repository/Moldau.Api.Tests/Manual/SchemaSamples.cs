@@ -1,5 +1,3 @@
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Hosting;
 using Moldau.Client;
@@ -7,6 +5,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Hosting;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
+using Moldau.Client.Security;
 using Moldau.Client.Serialization;
 
 namespace Moldau.Api.Tests.Manual;
@@ -40,15 +39,13 @@ internal static class SchemaSamples
 
     public static void Secured()
     {
-        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        trust.CustomTrustStore.ImportFromPemFile("ca.crt");
         using var registry = new SchemaRegistryClient(
             new SchemaRegistryOptions
             {
                 Addresses = [new Uri("https://broker1.example:8081")],
                 User = "alice",
                 Password = "secret",
-                Handler = new SocketsHttpHandler { SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = trust } },
+                Tls = new TlsOptions { TrustStoreLocation = "ca.crt" },
             }
         );
     }

@@ -2,28 +2,24 @@ using System.Collections.Concurrent;
 using Moldau.Client.Security;
 using Moldau.Security.Tls;
 
-namespace Moldau.Registries;
+namespace Moldau.Client.Schemas.Registry;
 
 /// <summary>
 /// Sends requests to a schema registry with certificates of its own, as the properties <c>schema.registry.ssl.…</c> name them. Thread-safe.
 /// </summary>
 internal sealed class RegistryTls : HttpMessageHandler
 {
-    private readonly Func<string, string?> get;
     private readonly TlsOptions options;
     private readonly TimeProvider time;
     private readonly ConcurrentDictionary<string, HttpMessageInvoker> hosts = new(StringComparer.Ordinal);
     private volatile Loaded current;
 
     /// <summary>Reads the certificates.</summary>
-    /// <param name="get">Returns the value of a property with Kafka's name, such as <c>ssl.truststore.location</c>; null if it is missing.</param>
-    /// <param name="time">The clock.</param>
-    /// <exception cref="FormatException">A property is invalid, or a file cannot be read.</exception>
-    public RegistryTls(Func<string, string?> get, TimeProvider time)
+    /// <exception cref="FormatException">A file cannot be read.</exception>
+    public RegistryTls(TlsOptions options, TimeProvider time)
     {
-        (this.get, this.time) = (get, time);
-        options = ClientSecurity.FromProperties(get).Tls;
-        current = Load(StoreContents.Read(get, File.ReadAllBytes));
+        (this.options, this.time) = (options, time);
+        current = Load(StoreContents.Read(options.StoreProperty, options.ReadStore));
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -53,10 +49,13 @@ internal sealed class RegistryTls : HttpMessageHandler
         (failure.InnerException as HttpRequestException ?? failure).HttpRequestError == HttpRequestError.SecureConnectionError;
 
     private Loaded Load(StoreContents contents) =>
-        new(contents, new TlsClient(contents.Parse(), options.Protocols, options.CipherSuites, "schema.registry."));
+        new(
+            contents,
+            new TlsClient(options.Complete(contents.Parse()), options.Protocols, options.CipherSuites, KafkaProperties.RegistryPrefix)
+        );
 
     // A file that is being replaced does not hold up the other one. The next failure reads it again.
-    private void ReadAgain() => _ = current.Contents.Reload(get, File.ReadAllBytes, contents => current = Load(contents));
+    private void ReadAgain() => _ = current.Contents.Reload(options.StoreProperty, options.ReadStore, contents => current = Load(contents));
 
     private HttpMessageInvoker Open(string host)
     {
