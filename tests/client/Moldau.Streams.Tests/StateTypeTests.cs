@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -39,6 +40,43 @@ public sealed class StateTypeTests
                 Assert.Throws<TopologyException>(() => new TopologyDriver(Keeping(seed))).Message,
                 StringComparison.Ordinal
             );
+    }
+
+    [Fact]
+    public async Task A_comparer_that_an_operator_passes_stops_the_task_before_its_value_is_stored()
+    {
+        Comparer<long> best = Comparer<long>.Create(static (left, right) => right.CompareTo(left));
+        await RefusedAsync(score => new Scores(new SortedSet<long>([score], best)), "Forget<Scores>(\"Best\")");
+        await RefusedAsync(score => ImmutableSortedSet.Create(best, score), "Forget<ImmutableSortedSet<Int64>>(\"Comparer\")");
+        await RefusedAsync(score => new Dictionary<string, Scores[]> { ["a"] = [new(new SortedSet<long>([score], best))] }, "Scores.Best");
+        await RefusedAsync(_ => new List<HashSet<string>> { new(StringComparer.OrdinalIgnoreCase) }, "the comparer of");
+        // JSON reads the interface as a HashSet.
+        await RefusedAsync(score => new Scores(new SortedSet<long>([score])), "Scores.Best");
+
+        static async Task RefusedAsync<T>(Func<long, T> create, string cause)
+        {
+            var driver = new TopologyDriver(Storing(create));
+            var refusal = await Assert.ThrowsAsync<TopologyException>(() => driver.SendAsync("in a 1"));
+            Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_comparer_that_reads_back_or_has_a_waiver_is_stored()
+    {
+        await StoredAsync(score => new Scores(new HashSet<long>([score])));
+        await StoredAsync(score => new SortedDictionary<string, SortedSet<long>> { ["a"] = [score] });
+        await StoredAsync<ICollection<string>>(_ => new HashSet<string>(["a"]));
+        await StoredAsync<IEnumerable<string>>(_ => new SortedSet<string>(["a"], StringComparer.Ordinal));
+        await StoredAsync(score => new Descending { score });
+        await StoredAsync(score => new Scores(new SortedSet<long>([score])), static app => app.Forget<Scores>("Best"));
+
+        static async Task StoredAsync<T>(Func<long, T> create, Action<TopologyBuilder>? declare = null)
+        {
+            var driver = new TopologyDriver(Storing(create, declare));
+            await driver.SendAsync("in a 1", "in a 2");
+            Assert.Single(driver.ReadStore<string, T>("s"));
+        }
     }
 
     [Fact]
@@ -240,7 +278,18 @@ public sealed class StateTypeTests
                 .Aggregate("s", create(0), (state, value) => create(read(state) + long.Parse(value)));
         });
 
+    private static Topology Storing<T>(Func<long, T> create, Action<TopologyBuilder>? declare = null) =>
+        Topology(app =>
+        {
+            declare?.Invoke(app);
+            app.Stream<string, string>("in").Select(value => create(long.Parse(value))).ToTable("s");
+        });
+
     private sealed record Original(long Sum);
+
+    private sealed record Scores(ISet<long> Best);
+
+    private sealed class Descending() : SortedSet<long>(Comparer<long>.Create(static (left, right) => right.CompareTo(left)));
 
     private sealed record Renamed(long Total);
 

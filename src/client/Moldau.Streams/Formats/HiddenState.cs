@@ -13,7 +13,7 @@ namespace Moldau.Streams.Formats;
 internal sealed record HiddenMember(Type Owner, string Member, string What);
 
 /// <summary>
-/// Finds what a type holds beyond its JSON: fields that no property reads back, and the comparers of collections. The client has refused the types
+/// Finds what a type holds beyond its JSON: fields that no property reads back. The client has refused the types
 /// whose public members JSON loses.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimmed)]
@@ -22,7 +22,6 @@ internal static class HiddenState
 {
     private const string Trimmed = "A member that was trimmed is not reported.";
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-    private const int DepthMax = 8;
 
     /// <summary>Returns the fields that JSON loses, of a type and of its parts.</summary>
     /// <param name="type">The type.</param>
@@ -48,28 +47,11 @@ internal static class HiddenState
         return [.. hidden, .. inner.SelectMany(part => FieldsOf(part, parts))];
     }
 
-    /// <summary>Returns the collections of a value whose comparers its copy lacks.</summary>
-    public static IEnumerable<HiddenMember> ComparersOf(object? value, object? copy, HiddenMember place, int depth = 0)
-    {
-        if (value is null || value.GetType() != copy?.GetType() || depth > DepthMax)
-            return [];
-        if (value is IEnumerable)
-        {
-            PropertyInfo? property = value.GetType().GetProperty("Comparer") ?? value.GetType().GetProperty("KeyComparer");
-            return property is null || ComparesAlike(property, property.GetValue(value), property.GetValue(copy)) ? [] : [place];
-        }
-
-        return from field in DataFields(value.GetType())
-            where !IsKnownToJson(value.GetType()) && !IsIgnored(field) && !IsIgnored(PropertyOf(field))
-            let name = NameOf(field)
-            from lost in ComparersOf(
-                field.GetValue(value),
-                field.GetValue(copy),
-                new(value.GetType(), name, $"the comparer of {value.GetType()}.{name}"),
-                depth + 1
-            )
-            select lost;
-    }
+    /// <summary>Returns the fields of a type that are not marked as ignored, with the names of their members.</summary>
+    public static IEnumerable<(FieldInfo Field, string Name)> StoredFields(Type type) =>
+        from field in DataFields(type)
+        where !IsIgnored(field) && !IsIgnored(PropertyOf(field))
+        select (field, NameOf(field));
 
     /// <summary>Returns whether two names are those of one member, as a field, a property, a parameter or in JSON.</summary>
     public static bool AreAlike(string? first, string second) =>
@@ -192,10 +174,4 @@ internal static class HiddenState
     private static bool IsFramework(Type type) => type.Namespace?.Split('.')[0] is "System" or "Microsoft";
 
     private static bool IsCollection(Type type) => type.IsAssignableTo(typeof(IEnumerable));
-
-    // For equality, the default comparer of strings is the ordinal one.
-    private static bool ComparesAlike(PropertyInfo property, object? first, object? second) =>
-        Equals(first, second)
-        || (first is not StringComparer && first?.GetType() == second?.GetType())
-        || (first == StringComparer.Ordinal && property.PropertyType == typeof(IEqualityComparer<string>));
 }

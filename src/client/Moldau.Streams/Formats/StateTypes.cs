@@ -48,7 +48,12 @@ internal sealed class StateTypes(SerdeSet serdes)
             found.AddRange(LostComparers(part, () => Create(part, options), value => Copy(value, options.GetTypeInfo(part))));
         hidden.AddRange(found.Where(each => !Forgotten.Exists(waiver => Covers(waiver, each))));
         string[] removed = [.. Forgotten.Where(each => parts.Contains(each.Owner)).Select(static each => each.Member)];
-        return new StoredJson<T>(json, removed, [.. parts.SelectMany(HiddenState.GettersOf)]);
+        // What is found here is refused at the start, unless the state is older than that check.
+        bool IsAccepted(HiddenMember member) => found.Contains(member) || Forgotten.Exists(waiver => Covers(waiver, member));
+        return new StoredJson<T>(json, removed, [.. parts.SelectMany(HiddenState.GettersOf)])
+        {
+            Comparers = CollectionComparers.MayBeIn(typeof(T)) ? new ComparerCheck<T>(value => Copy(json, value, place), IsAccepted) : null,
+        };
     }
 
     /// <summary>Returns the serializer that serves a topic, if a type has several.</summary>
@@ -62,7 +67,13 @@ internal sealed class StateTypes(SerdeSet serdes)
         try
         {
             return sample() is { } value
-                ? [.. HiddenState.ComparersOf(value, copy(value), new(type, "Comparer", $"the comparer of {type}"))]
+                ?
+                [
+                    .. CollectionComparers
+                        .Of(value, type)
+                        .Except(CollectionComparers.Of(copy(value), type))
+                        .Select(static each => each.AsHidden()),
+                ]
                 : [];
         }
         catch (Exception e) when (e is not OutOfMemoryException)

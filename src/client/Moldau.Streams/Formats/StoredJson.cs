@@ -20,13 +20,21 @@ internal sealed class StoredJson<T>(ISerde<T> inner, string[] removed, string[] 
 
     public ISerde<T> Inner => inner;
 
+    /// <summary>Gets the check of each value that is written; null if the type can contain no comparer.</summary>
+    public ComparerCheck<T>? Comparers { get; init; }
+
     public ValueTask PrepareAsync(T value, SerializationContext context, CancellationToken cancellation) =>
         inner.PrepareAsync(value, context, cancellation);
 
     public ValueTask PrepareAsync(ReadOnlyMemory<byte> data, SerializationContext context, CancellationToken cancellation) =>
         ((IDeserializer<T>)inner).PrepareAsync(data, context, cancellation);
 
-    public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context) => inner.Serialize(value, target, context);
+    /// <exception cref="TopologyException">The value has a comparer that JSON loses.</exception>
+    public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context)
+    {
+        inner.Serialize(value, target, context);
+        Comparers?.Run(value, context.Topic);
+    }
 
     /// <exception cref="TopologyException">The type does not fit the JSON.</exception>
     public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context)
