@@ -22,13 +22,18 @@ internal sealed class FrameReceiver(IConnection connection, TimeProvider time)
     /// <summary>Gets when bytes have last arrived, as a timestamp of the clock. Any thread may read it.</summary>
     public long ReceivedAt => Volatile.Read(ref receivedAt);
 
+    /// <summary>Gets the correlation id of the response whose size was just received with it.</summary>
+    public int CorrelationId => BinaryPrimitives.ReadInt32BigEndian(ahead.AsSpan(start));
+
     /// <summary>Receives the size of the next frame; -1 if the peer has closed the connection between two frames.</summary>
     /// <exception cref="IOException">The connection ended inside a frame.</exception>
     /// <exception cref="WireFormatException">The bytes are not a Kafka frame.</exception>
     /// <exception cref="EncryptionRequiredException">The broker has answered with TLS.</exception>
     public async ValueTask<int> ReceiveSizeAsync()
     {
-        while (end - start < MessageFrame.SizeBytes)
+        // The first frame is judged by its size alone, because the server may speak another protocol.
+        int headBytes = hasReceived ? MessageFrame.SizeBytes + sizeof(int) : MessageFrame.SizeBytes;
+        while (end - start < headBytes)
         {
             if (start > 0)
             {

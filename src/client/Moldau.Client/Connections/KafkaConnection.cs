@@ -553,6 +553,12 @@ public sealed class KafkaConnection : IAsyncDisposable
             int size = await receiver.ReceiveSizeAsync();
             if (size < 0)
                 throw new EndOfStreamException(EndReason(answers));
+            if (requests.LastPosted is { } posted && requests.IsPosted(receiver.CorrelationId))
+            {
+                await UnaskedResponse.ReceiveAsync(receiver, size, posted);
+                continue;
+            }
+
             PendingRequest next = requests.NextUnanswered(remove: false)
                 ?? throw new WireFormatException("frame", "a response without a request", 0);
             byte[] buffer = next.Buffer?.Rent(size) ?? FrameReceiver.Rent(size, next.KeepsFrame);

@@ -14,6 +14,17 @@ internal sealed class RequestQueue
     private long lastQueuedAt;
     private int nextCorrelationId;
 
+    // The ids after those of the last request that was taken, and of the last one that was answered.
+    private int takenEnd,
+        answeredEnd;
+
+    /// <summary>Gets the last request without a response that was taken; null if there was none.</summary>
+    public PendingRequest? LastPosted
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Encodes a request and appends it to the queue.</summary>
     /// <param name="make">Creates the request for a correlation id and encodes it.</param>
     /// <exception cref="KafkaConnectionException">The connection is closed.</exception>
@@ -36,7 +47,7 @@ internal sealed class RequestQueue
                 throw;
             }
 
-            nextCorrelationId = nextCorrelationId == int.MaxValue ? 0 : nextCorrelationId + 1;
+            nextCorrelationId = After(nextCorrelationId);
             request.Frame = writer;
             lastQueuedAt = request.QueuedAt;
             unsent.Enqueue(request);
@@ -55,10 +66,15 @@ internal sealed class RequestQueue
             while (taken.Count < Limits.RequestsPerSend && unsent.TryDequeue(out PendingRequest? request))
             {
                 taken.Add(request);
+                takenEnd = After(request.CorrelationId);
                 if (request.HasResponse)
+                {
                     unanswered.Enqueue(request);
-                else
-                    sending.Add(request);
+                    continue;
+                }
+
+                sending.Add(request);
+                LastPosted = request;
             }
         }
     }
@@ -87,9 +103,20 @@ internal sealed class RequestQueue
     {
         lock (gate)
         {
-            if (remove)
-                return unanswered.TryDequeue(out PendingRequest? taken) ? taken : null;
-            return unanswered.TryPeek(out PendingRequest? next) ? next : null;
+            if (!unanswered.TryPeek(out PendingRequest? next) || !remove)
+                return next;
+            answeredEnd = After(next.CorrelationId);
+            return unanswered.Dequeue();
+        }
+    }
+
+    /// <summary>Returns whether an id is that of a request without a response, which was sent between the last answered one and the next.</summary>
+    public bool IsPosted(int correlationId)
+    {
+        lock (gate)
+        {
+            int end = unanswered.TryPeek(out PendingRequest? next) ? next.CorrelationId : takenEnd;
+            return correlationId >= 0 && Distance(answeredEnd, correlationId) < Distance(answeredEnd, end);
         }
     }
 
@@ -147,6 +174,11 @@ internal sealed class RequestQueue
             return true;
         }
     }
+
+    // Ids begin at 0 again after the largest one.
+    private static int After(int id) => id == int.MaxValue ? 0 : id + 1;
+
+    private static int Distance(int from, int to) => (to - from) & int.MaxValue;
 
     private IEnumerable<PendingRequest> All => unanswered.Concat(sending).Concat(unsent);
 

@@ -81,7 +81,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         );
         lag = new ConsumerLag(cluster, this.options, assigned);
         loop = new RecordLoop(assigned);
-        transactions = new ConsumerTransactions(this.options, assigned, subscription, group, loop, calls, work);
+        transactions = new ConsumerTransactions(cluster, this.options, assigned, subscription, group, loop, calls, work);
         cluster.Metrics.Add(owner, meter);
     }
 

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Client.Groups;
 using Moldau.Client.Transactions;
 using Moldau.Protocol;
@@ -11,6 +12,7 @@ namespace Moldau.Client.Consuming;
 /// of the consumer.
 /// </summary>
 internal sealed class ConsumerTransactions(
+    Cluster cluster,
     ConsumerOptions options,
     ConsumerAssignment assigned,
     ConsumerSubscription subscription,
@@ -38,6 +40,22 @@ internal sealed class ConsumerTransactions(
             );
         if (IsOpen)
             throw new InvalidOperationException("the consumer belongs to the transaction of another producer, which has not ended");
+    }
+
+    /// <summary>Checks that the consumer reads from the cluster of a producer, as far as both know their clusters yet.</summary>
+    /// <exception cref="InvalidOperationException">It does not.</exception>
+    public void CheckCluster(Cluster producers)
+    {
+        if (
+            producers != cluster
+            && cluster.Snapshot.ClusterId is { } source
+            && producers.Snapshot.ClusterId is { } target
+            && source != target
+        )
+            throw new InvalidOperationException(
+                $"the consumer reads from cluster {source}, but the producer writes to cluster {target}, and a transaction commits offsets only in its own cluster. "
+                    + "Begin the transaction without the consumer and commit the consumer after it, which may repeat records, or mirror the topic first"
+            );
     }
 
     /// <summary>Leaves the commits to a transaction, until <see cref="End"/>.</summary>

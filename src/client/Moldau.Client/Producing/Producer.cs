@@ -126,8 +126,9 @@ public sealed class Producer : IProducer, IAsyncDisposable
         {
             ConsumerTransactions? offsets = consumer?.Transactions;
             offsets?.Check();
+            offsets?.CheckCluster(cluster);
             await transactions.BeginAsync(cancellation);
-            return transaction = new Transaction(this, transactions, offsets);
+            return transaction = new Transaction(this, cluster, transactions, offsets);
         }
         finally
         {

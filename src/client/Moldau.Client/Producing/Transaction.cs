@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Transactions;
 using Moldau.Client.Waiting;
@@ -22,6 +23,7 @@ namespace Moldau.Client.Producing;
 public sealed class Transaction : IAsyncDisposable
 {
     private readonly Producer producer;
+    private readonly Cluster cluster;
     private readonly TransactionalProducer transactions;
     private readonly ConsumerTransactions? consumer;
     private readonly OpenCalls calls = new();
@@ -31,9 +33,10 @@ public sealed class Transaction : IAsyncDisposable
     private TaskCompletionSource? ending;
     private volatile bool hasEnded;
 
-    internal Transaction(Producer producer, TransactionalProducer transactions, ConsumerTransactions? consumer)
+    internal Transaction(Producer producer, Cluster cluster, TransactionalProducer transactions, ConsumerTransactions? consumer)
     {
         this.producer = producer;
+        this.cluster = cluster;
         this.transactions = transactions;
         this.consumer = consumer;
         aborted = transactions.Stopping;
@@ -88,8 +91,8 @@ public sealed class Transaction : IAsyncDisposable
     /// listener.</param>
     /// <param name="offsets">The offsets, each of which is that of the next record to read.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="InvalidOperationException">The transaction has ended or was begun with a consumer, or the consumer has no group or
-    /// commits automatically.</exception>
+    /// <exception cref="InvalidOperationException">The transaction has ended or was begun with a consumer, or the consumer has no group,
+    /// commits automatically or reads from another cluster.</exception>
     /// <exception cref="TransactionFailedException">The offsets were refused, for example because the consumer has lost a partition. The
     /// transaction cannot be committed, as after any other exception.</exception>
     public async Task AddOffsetsAsync(
@@ -107,6 +110,7 @@ public sealed class Transaction : IAsyncDisposable
                     "the transaction commits all records that its consumer has returned: to choose the offsets, begin it without a consumer"
                 );
             ThrowIfFailed();
+            consumer.Transactions.CheckCluster(cluster);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(aborted, cancellation);
             await consumer.Transactions.AddAsync(offsets, transactions.CommitOffsetsAsync, either.Token);
         }
@@ -133,7 +137,7 @@ public sealed class Transaction : IAsyncDisposable
     /// <exception cref="ProducerFencedException">Another producer with the same transactional id has started. Close this one.</exception>
     /// <exception cref="KafkaException">The coordinator has not responded within <see cref="ClientOptions.OperationTimeout"/>. Call the
     /// method again to find out whether the transaction is committed.</exception>
-    /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
+    /// <exception cref="InvalidOperationException">The transaction has ended, or its consumer reads from another cluster.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         BeginToEnd();
@@ -238,6 +242,7 @@ public sealed class Transaction : IAsyncDisposable
         await calls.CloseAsync().OrCancelled(cancellation);
         await producer.FlushAsync(cancellation);
         ThrowIfFailed();
+        consumer?.CheckCluster(cluster);
         if (consumer is not null)
             offsets = await consumer.CommitAsync(isNested, transactions.CommitOffsetsAsync, cancellation);
         isPrepared = true;

@@ -1,5 +1,6 @@
 using Moldau.Client.Producing;
 using Moldau.Client.Waiting;
+using Moldau.Protocol;
 
 namespace Moldau.Client.Transactions;
 
@@ -9,6 +10,10 @@ namespace Moldau.Client.Transactions;
 /// </summary>
 internal sealed class TransactionFailures(ProducerOptions options, TimeProvider time)
 {
+    // Two clusters can have the same id: the images of Apache Kafka have a default one.
+    private const string MissingTopic =
+        "The producer's cluster lacks a topic of their records or offsets. Create it, and check that the consumer reads from the same cluster.";
+
     private readonly Lock gate = new();
     private readonly Setbacks setbacks = new(time, Limits.ProgressTime);
     private long begunAt;
@@ -30,19 +35,25 @@ internal sealed class TransactionFailures(ProducerOptions options, TimeProvider 
     public TransactionFailedException Of(Exception? cause)
     {
         var failure = new TransactionFailedException(options.TransactionalId!, cause);
-        // An outage ends by itself, however long it takes.
-        if (!failure.IsRetriable || cause is not KafkaException { IsRetriable: false })
+        // An outage ends by itself, however long it takes. A topic that is missing does not.
+        if (!failure.IsRetriable || cause is not KafkaException refusal || (refusal.IsRetriable && !LacksTopic(refusal)))
             return failure;
         lock (gate)
         {
             if (!isCounted)
-                (isCounted, verdict) = (true, setbacks.Add() is { } failures ? Explain(failures, cause) : null);
+                (isCounted, verdict) = (true, setbacks.Add() is { } failures ? Explain(failures, refusal) : null);
             return verdict is null ? failure : new TransactionFailedException(cause, verdict);
         }
     }
 
-    private string Explain(string failures, Exception cause) =>
-        $"the transactions of '{options.TransactionalId}' have failed {failures} without a commit. The last one was open for {(long)time.GetElapsedTime(begunAt).TotalSeconds} s, "
+    private static bool LacksTopic(KafkaException cause) => cause.Code == ErrorCode.UnknownTopicOrPartition;
+
+    private string Explain(string failures, KafkaException cause) =>
+        $"the transactions of '{options.TransactionalId}' have failed {failures} without a commit. "
+        + $"{(LacksTopic(cause) ? MissingTopic : ExplainLimits())} The last failure: {cause.Message}";
+
+    private string ExplainLimits() =>
+        $"The last one was open for {(long)time.GetElapsedTime(begunAt).TotalSeconds} s, "
         + $"and must end within TransactionTimeout (transaction.timeout.ms, {(long)options.TransactionTimeout.TotalSeconds} s) and within the PollIntervalMax of its consumer (max.poll.interval.ms). "
-        + $"Handle fewer records in each (PollRecordsMax, max.poll.records), or raise the limit. The last failure: {cause.Message}";
+        + $"Handle fewer records in each (PollRecordsMax, max.poll.records), or raise the limit.";
 }

@@ -69,6 +69,44 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public void A_broker_that_answers_acks_0_keeps_its_connection_until_it_refuses_records()
+    {
+        using SimulatedWorld world = new(2);
+        var cluster = new ScriptedCluster(world);
+        ErrorCode error = ErrorCode.None;
+        cluster.Brokers[0].AnswersAllProduce = true;
+        cluster.Special = (_, request) =>
+            request is ProduceRequest
+                ? new ProduceResponse { Responses = [new() { PartitionResponses = [new() { ErrorCode = (short)error }] }] }
+                : null;
+        world.Run(async () =>
+        {
+            await using KafkaConnection connection = await KafkaConnection.OpenAsync(
+                world.Driver.Transport,
+                world.Driver.Scheduler,
+                "broker-1",
+                ScriptedCluster.Port,
+                Options
+            );
+            for (int i = 0; i < 20; i++)
+            {
+                await connection.PostAsync(new ProduceRequest { Acks = 0 });
+                if (i % 3 == 0)
+                    Assert.NotEmpty((await connection.SendAsync(new MetadataRequest())).Brokers);
+                if (i % 4 == 0)
+                    await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
+            }
+
+            await connection.SendAsync(new MetadataRequest());
+            error = ErrorCode.NotLeaderOrFollower;
+            await connection.PostAsync(new ProduceRequest { Acks = 0 });
+
+            var closed = await Assert.ThrowsAsync<KafkaConnectionException>(() => connection.SendAsync(new MetadataRequest()));
+            Assert.Contains("acks=0: NotLeaderOrFollower", closed.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public void Throttling_delays_requests_without_timeouts()
     {
         using SimulatedWorld world = new(3);

@@ -43,6 +43,9 @@ internal sealed class ScriptedBroker
     /// <summary>Gets or sets whether the broker withholds its responses, like a suspended process.</summary>
     public bool IsSilent { get; set; }
 
+    /// <summary>Gets or sets whether the broker also answers a request with acks=0, as Azure Event Hubs does.</summary>
+    public bool AnswersAllProduce { get; set; }
+
     /// <summary>Starts the process; the host's constructor has done it once.</summary>
     public void Start()
     {
@@ -85,7 +88,7 @@ internal sealed class ScriptedBroker
                     await process.Scheduler.Delay(delay);
                 while (IsSilent)
                     await process.Scheduler.Delay(TimeSpan.FromSeconds(1));
-                if (request is ProduceRequest { Acks: 0 })
+                if (request is ProduceRequest { Acks: 0 } && !AnswersAllProduce)
                     continue;
                 using var writer = new WireWriter();
                 MessageFrame.WriteResponse(writer, response, version, correlation);
