@@ -21,6 +21,7 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
 
     private readonly Queue<(long Line, Delivery Delivery)> pending = new();
     private readonly FailedLines failures = new();
+    private readonly ExpiryWarning expiry = new(session.Admin, topic, session.Time);
     private long records;
     private long bytes;
     private Stop? stop;
@@ -83,8 +84,11 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
             warnings.Line = number;
             try
             {
-                pending.Enqueue((number, await send(parser.Parse(line))));
+                ProducerRecord record = parser.Parse(line);
+                pending.Enqueue((number, await send(record)));
                 bytes += line.Length;
+                if (await expiry.FindAsync(record.Timestamp) is { } warning)
+                    Terminal.Warning($"line {number}: {warning}");
             }
             catch (InvalidLineException) when (!lines.IsWhole && line.Span.Trim(" \t\r"u8).IsEmpty)
             {

@@ -22,6 +22,7 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
 
     private readonly Dictionary<TopicPartition, PartitionCopy> partitions = plan.Partitions.ToDictionary(static each => each.Source);
     private readonly List<(PartitionCopy Partition, long Offset, long TimestampMs, Delivery Delivery)> pending = [];
+    private readonly ExpiryWarning expiry = new(target.Admin, plan.Target, session.Time);
     private bool isRestamped;
     private long savedAt = session.Time.GetTimestamp();
 
@@ -140,6 +141,8 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
                 }
             );
             pending.Add((partitions[record.Partition], record.Offset, record.TimestampMs, delivery));
+            if (await expiry.FindAsync(TimeOf(record.TimestampMs)) is { } warning)
+                Terminal.Warning($"offset {record.Offset} of {record.Partition}: {warning}");
         }
     }
 
