@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the drop-in image moldau-kafka and its two variants with Docker or Podman. Arguments are options of `docker build`.
+# Builds the drop-in image moldau-kafka and its three variants with Docker or Podman. Arguments are options of `docker build`.
 #
 #   deploy/image/build.sh [--build-arg BASE=IMAGE] [OPTION...]
 #
@@ -32,9 +32,9 @@ dotnet run --file "$deploy/packages/BillOfMaterials.cs" -- notices "$context/app
 rm -rf "$context/app/data"
 chmod -R u=rwX,go=rX "$context"
 
-# The three share their layers. moldau-kafka is last, so that it keeps a name that the caller gives with -t. Testcontainers for .NET
+# The four share their layers. moldau-kafka is last, so that it keeps a name that the caller gives with -t. Testcontainers for .NET
 # chooses its start script by the word "apache" in the name of an image.
-for name in moldau-for-bitnami-kafka moldau-for-apache-kafka moldau-kafka; do
+for name in moldau-for-bitnami-kafka moldau-for-cp-kafka moldau-for-apache-kafka moldau-kafka; do
   "$ENGINE" build --platform $platform --build-arg "VERSION=$version" -f "$context/Containerfile" --target $name \
     -t "$name:$version" -t "$name:latest" "$@" "$context"
 done

@@ -28,6 +28,7 @@ internal sealed class KafkaEnvironment
     private readonly KafkaVariables variables;
     private readonly BitnamiRules? bitnami;
     private readonly ZooKeeperRules? zooKeeper;
+    private readonly LoneBroker lone;
     private readonly (string Variable, string Id)? cluster;
     private readonly string? initialControllers;
     private readonly bool skipsFormat;
@@ -55,6 +56,7 @@ internal sealed class KafkaEnvironment
         bool isReplaced =
             bitnami is not null && ReadMounted(BitnamiRules.MountedPath(variables, "server.properties"), replacesVariables: true);
         zooKeeper = ZooKeeperRules.Apply(variables);
+        lone = new LoneBroker(variables);
         if (bitnami is null)
             ApacheRules.Apply(variables);
         else if (!isReplaced)
@@ -109,19 +111,10 @@ internal sealed class KafkaEnvironment
             variables.Warnings.Add($"arguments and the file win over the variables for {string.Join(", ", overridden)}");
         foreach ((string key, string value, _) in all)
             defaults[key] = value;
-        try
-        {
-            NodeConfiguration loaded = (settings with { Defaults = defaults, HasKafkaDefaults = IsWholeNode })
-                .WithVolume(variables.Sources)
-                .LoadWithRestored(files);
-            zooKeeper?.RefuseItsData(loaded.Options);
-            return loaded with { Warnings = [.. variables.Warnings, .. volumes.WarningsFor(loaded.Options.LogDirs), .. loaded.Warnings] };
-        }
-        catch (ConfigException invalid)
-            when (OriginsIn(invalid.Message, all.Where(each => !given.Contains(each.Key))) is { Length: > 0 } origins)
-        {
-            throw invalid.WithNote($"set by {origins}");
-        }
+        NodeConfiguration loaded = LoadWithOrigins(settings with { Defaults = defaults, HasKafkaDefaults = IsWholeNode }, files, given);
+        string[] ofQuorum = zooKeeper is null && !HasQuorum(loaded.Options) ? lone.Check() : [];
+        string[] ofVolumes = volumes.WarningsFor(loaded.Options.LogDirs, isOfKafka: bitnami is null && IsWholeNode);
+        return loaded with { Warnings = [.. variables.Warnings, .. ofQuorum, .. ofVolumes, .. loaded.Warnings] };
     }
 
     /// <summary>Formats the directories of a new node that the variables describe. Returns a warning, or null.</summary>
@@ -157,6 +150,26 @@ internal sealed class KafkaEnvironment
         );
         return null;
     }
+
+    private NodeConfiguration LoadWithOrigins(StartSettings settings, IFileSystem files, HashSet<string> given)
+    {
+        try
+        {
+            NodeConfiguration loaded = settings.WithVolume(variables.Sources).LoadWithRestored(files);
+            zooKeeper?.RefuseItsData(loaded.Options);
+            return loaded;
+        }
+        catch (ConfigException invalid)
+            when (OriginsIn(invalid.Message, variables.Settings.Where(each => !given.Contains(each.Key))) is { Length: > 0 } origins)
+        {
+            throw invalid.WithNote($"set by {origins}");
+        }
+    }
+
+    private bool HasQuorum(NodeOptions node) =>
+        initialControllers is not null
+        || node.Values.Get(QuorumKeys.ControllerQuorumVoters) is { Count: > 0 }
+        || node.Values.Get(QuorumKeys.ControllerQuorumBootstrapServers) is { Count: > 0 };
 
     // A controller that names another one joins its quorum. On its own it would begin a second one with the same cluster id.
     private static bool IsAlone(NodeOptions node) =>

@@ -57,15 +57,37 @@ internal sealed class VolumeChoice(IConfigSources sources, StartSettings setting
         ?? Array.Find(OfKafka, each => HasVolume(each) && !IsOnVolume(Own) && VolumeChecks.FindUnwritable(each.Directory) is null).Directory
         ?? OwnOrHome();
 
-    /// <summary>Returns a warning if a new node starts in other directories while the declared volume holds one.</summary>
-    public string[] WarningsFor(IReadOnlyList<string> directories) =>
-        HoldsNode(MountTable.Declared) && !directories.Any(HoldsNode)
-            ?
+    /// <summary>Returns a warning if a new node starts while the topics of an earlier container are, or may be, in an anonymous volume.</summary>
+    /// <param name="directories">The log directories.</param>
+    /// <param name="isOfKafka">Whether the variables may be those of a file for <c>cp-kafka</c>.</param>
+    public string[] WarningsFor(IReadOnlyList<string> directories, bool isOfKafka)
+    {
+        if (directories.Any(HoldsNode))
+            return [];
+        if (HoldsNode(MountTable.Declared))
+        {
+            return
             [
                 $"this is a new node in {directories[0]}. The topics of the earlier container stay in the anonymous volume at "
                     + $"{MountTable.Declared}. To continue with them, stop the container, and replace the new files with those",
+            ];
+        }
+
+        // That image declares a volume at its data folder, also below a mount of the user. Only an image that declares it too gets it.
+        return
+            isOfKafka
+            && mounts is not null
+            && Own is not null
+            && mounts.PointOf(KafkaData) != KafkaData
+            && !directories.Any(IsElsewhereOnVolume)
+            ?
+            [
+                "this is a new node, without topics. If the container replaces one of cp-kafka, the earlier topics may be in its anonymous volume "
+                    + $"for {KafkaData}. To bring them back, mount that volume there. 'docker volume ls --filter dangling=true' lists it, and "
+                    + "the guide 'Replacing a Kafka image' has the steps",
             ]
             : [];
+    }
 
     private string? FindNode(string?[] directories) =>
         directories.OfType<string>().Distinct().Where(HoldsNode).ToArray() switch
@@ -85,6 +107,8 @@ internal sealed class VolumeChoice(IConfigSources sources, StartSettings setting
         : Own;
 
     private bool IsDeclared(string directory) => sources.RealPath(directory) == MountTable.Declared;
+
+    private bool IsElsewhereOnVolume(string directory) => directory != KafkaData && IsOnVolume(directory);
 
     private bool IsOnVolume(string? directory) => directory is not null && mounts?.IsOnVolume(directory) == true;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.Configuration;
@@ -21,9 +20,7 @@ internal sealed class ZooKeeperRules
     // The first id that Kafka takes from ZooKeeper for a broker without one.
     private const string GeneratedId = "1001";
 
-    private const string ForSeveral =
-        "For several brokers, remove the variable, and give each KAFKA_PROCESS_ROLES, KAFKA_NODE_ID, KAFKA_CONTROLLER_LISTENER_NAMES "
-        + "with such a listener, and the same KAFKA_CONTROLLER_QUORUM_VOTERS and cluster id";
+    private const string ForSeveral = $"For several brokers, remove the variable, and {LoneBroker.Quorum}";
 
     private readonly KafkaVariables variables;
     private readonly string origin;
@@ -61,26 +58,13 @@ internal sealed class ZooKeeperRules
         }
     }
 
-    private static bool CountsReplicas(string key) =>
-        key.EndsWith("replication.factor", StringComparison.Ordinal)
-        || key.EndsWith("min.isr", StringComparison.Ordinal)
-        || key.EndsWith("min.insync.replicas", StringComparison.Ordinal);
-
     private void RefuseReplication()
     {
-        string[] several =
-        [
-            .. from each in variables.Settings
-            where CountsReplicas(each.Key) && int.TryParse(each.Value, CultureInfo.InvariantCulture, out int replicas) && replicas > 1
-            select $"{(each.Origin.StartsWith("KAFKA_", StringComparison.Ordinal) ? each.Origin : each.Key)}={each.Value}",
-        ];
-        if (several.Length > 0)
-        {
+        if (new LoneBroker(variables).Replication is { } several)
             throw KafkaVariables.Refuse(
                 origin,
-                $"ZooKeeper is not supported, so this broker would be alone, but {string.Join(", ", several)} needs several. {ForSeveral}"
+                $"ZooKeeper is not supported, so this broker would be alone, but {several} needs several. {ForSeveral}"
             );
-        }
     }
 
     private void Translate()

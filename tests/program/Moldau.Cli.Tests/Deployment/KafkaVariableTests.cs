@@ -117,6 +117,40 @@ public sealed class KafkaVariableTests
         Assert.Contains("KAFKA_CONTROLLER_QUORUM_VOTERS", message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", "KAFKA_BROKER_ID=1")]
+    [InlineData("KAFKA_CONFLUENT_LICENSE_TOPIC_REPLICATION_FACTOR=3", "KAFKA_BROKER_ID=1")]
+    [InlineData("KAFKA_MIN_INSYNC_REPLICAS=2", "KAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=broker,controller")]
+    public void One_of_several_brokers_without_ZooKeeper_or_a_quorum_is_refused(string variable, string identity)
+    {
+        string message = Refusal(variable, identity, "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka1:9092");
+        Assert.Contains($"would be alone, but {variable}", message, StringComparison.Ordinal);
+        Assert.Contains("KAFKA_CONTROLLER_QUORUM_VOTERS", message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Load(Apache, variable).Warnings, static each => each.Contains("alone", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_broker_with_only_an_id_warns_that_it_is_alone() =>
+        Assert.Single(Load("KAFKA_BROKER_ID=1").Warnings, static each => each.Contains("is alone", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(MountTable.Declared, true)]
+    [InlineData("/var/lib/kafka", true)]
+    [InlineData("/var/lib/kafka/data", false)]
+    [InlineData("/tmp/kraft-combined-logs", false)]
+    public void The_first_start_says_that_earlier_topics_may_be_in_the_anonymous_volume_of_cp_kafka(string volume, bool isWarned)
+    {
+        container.Files[$"{volume}/."] = "";
+        container.Files["/proc/self/mounts"] = $"/dev/vda {volume} ext4 rw 0 0\n";
+        if (volume == MountTable.Declared)
+            container.Link = ("/var/lib/kafka/data", MountTable.Declared);
+        bool IsWarned() => Load(Apache).Warnings.Any(static each => each.Contains("earlier topics may be", StringComparison.Ordinal));
+        Assert.Equal(isWarned, IsWarned());
+
+        container.Files[$"{(volume == "/var/lib/kafka" ? "/var/lib/kafka/data" : volume)}/meta.properties"] = "";
+        Assert.False(IsWarned());
+    }
+
     [Fact]
     public void A_broker_for_ZooKeeper_continues_its_own_data_but_not_those_of_Kafka()
     {

@@ -70,6 +70,20 @@ public sealed class SingleContainerTests(ContainerEngine engine, MoldauCli cli)
     }
 
     [Fact]
+    public async Task The_image_for_cp_kafka_declares_its_volume_and_continues_there()
+    {
+        await engine.BeginAsync();
+        Finished declared = await PodmanAsync("image", "inspect", "--format={{json .Config.Volumes}}", "moldau-for-cp-kafka");
+        Assert.Equal(["""{"/var/lib/kafka/data":{}}"""], declared.Lines);
+        await StartNodeAsync("--volume=earlier:/var/lib/kafka/data", "moldau-kafka");
+        await ProduceAsync("kept");
+        await PodmanAsync("rm", "--force", "--time=120", "node");
+
+        await StartNodeAsync("--volume=earlier:/var/lib/kafka/data", "moldau-for-cp-kafka");
+        Assert.Equal(["kept"], await ConsumeAsync());
+    }
+
+    [Fact]
     public async Task A_file_for_ZooKeeper_without_a_volume_keeps_its_topics_and_runs_scripts_with_sh()
     {
         await engine.BeginAsync();
