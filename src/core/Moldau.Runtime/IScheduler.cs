@@ -70,6 +70,12 @@ public interface IScheduler
     /// </summary>
     void Pause(TimeSpan time) { }
 
+    /// <summary>
+    /// Returns how often the calling thread has slept, as for a disk or a lock; null if that is unknown. Preemption does not count. Takes a
+    /// system call.
+    /// </summary>
+    internal long? CountSleeps() => null;
+
     /// <summary>Completes after <paramref name="delay"/>, or is cancelled as <c>Task.Delay</c> is.</summary>
     Task Delay(TimeSpan delay, CancellationToken cancellation = default);
 }

@@ -55,6 +55,8 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
     public void Pause(TimeSpan time) => Thread.Sleep(time);
 #pragma warning restore RS0030
 
+    long? IScheduler.CountSleeps() => ThreadSleeps.Count();
+
     /// <inheritdoc/>
     public Task Delay(TimeSpan delay, CancellationToken cancellation = default) => Task.Delay(delay, time, cancellation);
 

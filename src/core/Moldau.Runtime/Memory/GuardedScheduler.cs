@@ -78,6 +78,8 @@ public sealed class GuardedScheduler(IScheduler inner, Action<Exception>? stop =
 
     void IScheduler.RunOnThreads(string device, int threads, Action work) => RunOnThreads(device, threads, work);
 
+    long? IScheduler.CountSleeps() => inner.CountSleeps();
+
     Task IScheduler.StartOn(string device, string name, Func<Task> loop) => StartOn(device, name, loop);
 
     Task IScheduler.RunInPlaceOn(string device, Action work) => RunInPlaceOn(device, work);

@@ -1,5 +1,6 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Producers;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
@@ -21,7 +22,7 @@ internal static class LogAppend
     {
         try
         {
-            TimeSpan began = log.Directory.Io.Now;
+            WriteStart start = log.Directory.Io.BlockedWrites.Begin();
             CutFlush.Run(log);
             if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
                 LogRoll.Roll(log, NextBaseOffset(log, shape), nowMs);
@@ -31,7 +32,7 @@ internal static class LogAppend
             // An append that fails is cut off.
             log.Flush.IsCut = true;
             active.Append(batches, log.Config.IndexIntervalBytes);
-            log.Directory.Io.Wrote(began);
+            log.Directory.Io.BlockedWrites.End(start);
             log.Flush.IsCut = false;
             // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the
             // batches once the end is set.

@@ -16,10 +16,7 @@ public sealed class IoScheduler
         FullShare = new(32, 4 * 1024 * 1024),
         LeastShare = new(2, 128 * 1024);
 
-    // Writing 1 MiB to the page cache takes about 0.5 ms. A write that takes this long has waited for the volume.
-    private static readonly TimeSpan BlockedWrite = TimeSpan.FromMilliseconds(10);
-
-    // How long a class counts as having work, and writes as likely to block, after the last sign of it.
+    // How long a class counts as having work after the last sign of it.
     private static readonly TimeSpan Recent = TimeSpan.FromMilliseconds(200);
 
     // Background work also yields to a producer that sends only every few seconds.
@@ -37,7 +34,6 @@ public sealed class IoScheduler
     // Ticks of Now.
     private long awaitedSince = Idle,
         progressAt,
-        blocksUntil,
         yieldsUntil,
         pressedUntil;
 
@@ -47,6 +43,7 @@ public sealed class IoScheduler
         createdAt = directory.Scheduler.Time.GetTimestamp();
         meter = new VolumeMeter(() => directory.Files.DeviceOf(directory.Path));
         Reassignments = new ReassignmentPace(this);
+        BlockedWrites = new BlockedWrites(directory.Scheduler);
         (reads, uploads) = (new ReadQueue(directory, IoClass.ColdRead), new ReadQueue(directory, IoClass.Upload));
     }
 
@@ -63,7 +60,10 @@ public sealed class IoScheduler
     /// Gets whether an append has to leave its socket thread: the backlog is full, the volume stalls, or the system has just made a write
     /// wait, as it does at its limit of dirty pages.
     /// </summary>
-    public bool DelaysAppends => Backlog.IsFull || HasBlockedWrites || StalledFor > Recent;
+    public bool DelaysAppends => Backlog.IsFull || BlockedWrites.AreLikely || StalledFor > Recent;
+
+    /// <summary>Gets what watches the writes to the page cache.</summary>
+    internal BlockedWrites BlockedWrites { get; }
 
     /// <summary>Gets the rate of a long task: unlimited, unless the release is behind or writes of producers have just queued.</summary>
     internal long BackgroundBytesPerSecond =>
@@ -83,8 +83,6 @@ public sealed class IoScheduler
 
     // Whether somebody has recently waited for the flush of a partition.
     private bool Yields => Now.Ticks < Volatile.Read(ref yieldsUntil);
-
-    private bool HasBlockedWrites => Volatile.Read(ref blocksUntil) is > 0 and var until && Now.Ticks < until;
 
     /// <summary>Returns what a class of work may have in flight at present. The class then counts as having work.</summary>
     public IoShare ShareOf(IoClass work)
@@ -146,13 +144,6 @@ public sealed class IoScheduler
 
     /// <summary>Records that somebody waits for the flush of a partition, so that background work yields.</summary>
     internal void PartitionAwaited() => Volatile.Write(ref yieldsUntil, (Now + YieldTime).Ticks);
-
-    /// <summary>Records a write to the page cache that has begun at a value of <see cref="Now"/>.</summary>
-    internal void Wrote(TimeSpan began)
-    {
-        if (Now is var now && now - began > BlockedWrite)
-            Volatile.Write(ref blocksUntil, (now + Recent).Ticks);
-    }
 
     /// <summary>Called by <see cref="AwaitedWrite"/>. Returns the duration of the write.</summary>
     internal TimeSpan Completed(TimeSpan began, bool isOneWrite)
