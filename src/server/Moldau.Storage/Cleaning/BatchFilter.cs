@@ -75,7 +75,10 @@ internal sealed class BatchFilter(LogState log, KeyOffsets latest, long end, lon
         if (discarded && !keepsEmpty)
             return;
         bool tombstones = false;
-        int count = discarded ? 0 : SelectRecords(header, batch, out tombstones);
+        decompressed.Clear();
+        // Each copy of the reader begins at the first record, so that the batch is decompressed once.
+        RecordReader records = discarded ? default : RecordReader.Open(batch, decompressed);
+        int count = discarded ? 0 : SelectRecords(header, records, out tombstones);
         if (count == 0)
         {
             if (keepsEmpty)
@@ -88,7 +91,7 @@ internal sealed class BatchFilter(LogState log, KeyOffsets latest, long end, lon
         if ((count == kept.Count && !setsHorizon) || header.IsLegacy)
             output.Write(batch.Span);
         else
-            Rewrite(header, batch, setsHorizon ? newHorizonMs : header.DeleteHorizonMs, output);
+            Rewrite(header, records, setsHorizon ? newHorizonMs : header.DeleteHorizonMs, output);
     }
 
     /// <summary>Returns the buffers to their pool. The filter can be used again.</summary>
@@ -98,40 +101,43 @@ internal sealed class BatchFilter(LogState log, KeyOffsets latest, long end, lon
         builder.Dispose();
     }
 
-    private int SelectRecords(in RecordBatchHeader header, ReadOnlyMemory<byte> batch, out bool tombstones)
+    private int SelectRecords(in RecordBatchHeader header, RecordReader records, out bool tombstones)
     {
         kept.Clear();
         tombstones = false;
         int count = 0;
-        decompressed.Clear();
-        foreach (Record record in RecordReader.Open(batch, decompressed))
+        Span<RecordKey> group = stackalloc RecordKey[RecordKey.GroupSize];
+        do
         {
-            RecordsRead++;
-            bool keep = header.IsControl || ShouldKeep(header, record);
-            kept.Add(keep);
-            if (!keep)
-                continue;
-            count++;
-            tombstones |= !record.Value.HasValue;
-        }
-
+            group = RecordKey.ReadGroup(ref records, latest, group);
+            foreach (ref readonly RecordKey record in group)
+            {
+                RecordsRead++;
+                bool keep = header.IsControl || ShouldKeep(header, record);
+                kept.Add(keep);
+                if (!keep)
+                    continue;
+                count++;
+                tombstones |= !record.HasValue;
+            }
+        } while (group.Length == RecordKey.GroupSize);
         return count;
     }
 
-    private bool ShouldKeep(in RecordBatchHeader header, in Record record)
+    private bool ShouldKeep(in RecordBatchHeader header, in RecordKey record)
     {
         // Newer records of the key may exist above the offsets in the map.
         if (record.Offset > latest.LatestOffset)
             return true;
-        if (!record.Key.HasValue)
+        if (record.Hash is not { } key)
         {
             RecordsWithoutKey++;
             return false;
         }
 
-        if (record.Offset < latest.Find(record.Key.Span))
+        if (record.Offset < latest.Find(key))
             return false;
-        if (record.Value.HasValue)
+        if (record.HasValue)
             return true;
         bool isExpired = header.IsLegacy ? !KeepsLegacyTombstones : HorizonPassed(header);
         return !isExpired || KeepForReplicas(header);
@@ -147,12 +153,11 @@ internal sealed class BatchFilter(LogState log, KeyOffsets latest, long end, lon
 
     private bool HorizonPassed(in RecordBatchHeader header) => header.DeleteHorizonMs <= nowMs;
 
-    private void Rewrite(in RecordBatchHeader header, ReadOnlyMemory<byte> batch, long? horizonMs, PooledBuffer output)
+    private void Rewrite(in RecordBatchHeader header, RecordReader records, long? horizonMs, PooledBuffer output)
     {
         builder.Reset(RecordBatchOptions.Of(header) with { DeleteHorizonMs = horizonMs });
-        decompressed.Clear();
         int index = 0;
-        foreach (Record record in RecordReader.Open(batch, decompressed))
+        foreach (Record record in records)
         {
             if (!kept[index++])
                 continue;

@@ -57,10 +57,25 @@ internal sealed class KeyOffsets
     /// <summary>Sets the offset up to which the map is complete.</summary>
     public void ExtendTo(long offset) => LatestOffset = offset;
 
-    /// <summary>Sets the offset of a key. Offsets are passed in ascending order. Returns false if the map is full.</summary>
-    public bool TryPut(ReadOnlySpan<byte> key, long offset)
+    /// <summary>Returns the hash that represents a key.</summary>
+    public UInt128 HashOf(ReadOnlySpan<byte> key) => hash.Of(key);
+
+    /// <summary>Loads the first two slots of a key into the processor's cache. In a large map, waiting for them is most of a look-up.</summary>
+    public void Preload(UInt128 key)
     {
-        (ulong low, ulong high) = HashOf(key);
+        (ulong low, ulong high) = Halves(key);
+        if (TableOf(high).Entries is not { } entries)
+            return;
+        uint slots = (uint)entries.Length;
+        uint first = FirstSlot(low, slots);
+        _ = Volatile.Read(in entries[first].OffsetPlusOne);
+        _ = Volatile.Read(in entries[NextSlot(first, high, slots)].OffsetPlusOne);
+    }
+
+    /// <summary>Sets the offset of a key. Offsets are passed in ascending order. Returns false if the map is full.</summary>
+    public bool TryPut(UInt128 key, long offset)
+    {
+        (ulong low, ulong high) = Halves(key);
         ref Table table = ref TableOf(high);
         if (Count == CountMax || table.Count == tableSlotsMax - 1)
             return false;
@@ -79,9 +94,9 @@ internal sealed class KeyOffsets
     }
 
     /// <summary>Returns the last offset of a key, or -1.</summary>
-    public long Find(ReadOnlySpan<byte> key)
+    public long Find(UInt128 key)
     {
-        (ulong low, ulong high) = HashOf(key);
+        (ulong low, ulong high) = Halves(key);
         return TableOf(high).Entries is { } entries ? Slot(entries, low, high).OffsetPlusOne - 1 : -1;
     }
 
@@ -90,24 +105,29 @@ internal sealed class KeyOffsets
     private static ref Entry Slot(Entry[] entries, ulong low, ulong high)
     {
         uint slots = (uint)entries.Length;
-        uint at = (uint)(low % slots);
-        uint step = 1 + (uint)(high % (slots - 1));
-        while (true)
+        for (uint at = FirstSlot(low, slots); ; at = NextSlot(at, high, slots))
         {
             ref Entry entry = ref entries[at];
             if (entry.OffsetPlusOne == 0 || (entry.Low == low && entry.High == high))
                 return ref entry;
-            at = (uint)(((ulong)at + step) % slots);
         }
     }
 
-    private (ulong Low, ulong High) HashOf(ReadOnlySpan<byte> key)
+    private static uint FirstSlot(ulong low, uint slots) => Below(slots, (uint)low);
+
+    private static uint NextSlot(uint at, ulong high, uint slots)
     {
-        UInt128 bits = hash.Of(key);
-        return ((ulong)bits, (ulong)(bits >> 64));
+        uint next = at + 1 + Below(slots - 1, (uint)high);
+        return next < slots ? next : next - slots;
     }
 
-    private ref Table TableOf(ulong high) => ref tables[(int)(high >> 56) % tables.Length];
+    // Scales random bits to a range, which takes no division.
+    private static uint Below(uint limit, uint bits) => (uint)(((ulong)bits * limit) >> 32);
+
+    private static (ulong Low, ulong High) Halves(UInt128 key) => ((ulong)key, (ulong)(key >> 64));
+
+    // The number of tables is a power of two.
+    private ref Table TableOf(ulong high) => ref tables[(int)(high >> 56) & (tables.Length - 1)];
 
     private void Grow(ref Table table)
     {
@@ -144,7 +164,12 @@ internal sealed class KeyOffsets
     }
 
     // Two halves instead of a UInt128, whose alignment would make an entry 32 bytes.
-    private readonly record struct Entry(ulong Low, ulong High, long OffsetPlusOne);
+    private readonly struct Entry(ulong low, ulong high, long offsetPlusOne)
+    {
+        public readonly ulong Low = low;
+        public readonly ulong High = high;
+        public readonly long OffsetPlusOne = offsetPlusOne;
+    }
 
     private struct Table
     {

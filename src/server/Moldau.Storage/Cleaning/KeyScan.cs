@@ -4,7 +4,6 @@ using Moldau.Runtime;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
-using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Cleaning;
 
@@ -102,12 +101,17 @@ internal sealed class KeyScan(
     private bool TakeRecords(ReadOnlyMemory<byte> batch)
     {
         decompressed.Clear();
-        foreach (Record record in RecordReader.Open(batch, decompressed))
+        RecordReader records = RecordReader.Open(batch, decompressed);
+        Span<RecordKey> group = stackalloc RecordKey[RecordKey.GroupSize];
+        do
         {
-            if (record.Key.HasValue && record.Offset >= section.FirstDirty && !map.TryPut(record.Key.Span, record.Offset))
-                return false;
-        }
-
+            group = RecordKey.ReadGroup(ref records, map, group);
+            foreach (ref readonly RecordKey record in group)
+            {
+                if (record.Hash is { } key && record.Offset >= section.FirstDirty && !map.TryPut(key, record.Offset))
+                    return false;
+            }
+        } while (group.Length == RecordKey.GroupSize);
         return true;
     }
 }

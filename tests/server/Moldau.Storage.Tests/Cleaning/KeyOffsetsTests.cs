@@ -61,7 +61,7 @@ public sealed class KeyOffsetsTests
         {
             System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(key, i);
             (long held, long before) = (map.Bytes, GC.GetAllocatedBytesForCurrentThread());
-            Assert.True(map.TryPut(key, i));
+            Assert.True(map.TryPut(map.HashOf(key), i));
             // A collection adds the rest of the allocation context to the count.
             if (map.Bytes != held)
                 Assert.InRange(held + GC.GetAllocatedBytesForCurrentThread() - before, 0, Limit + (16 * 1024));
@@ -72,5 +72,5 @@ public sealed class KeyOffsetsTests
         Assert.Equal(0, map.Bytes);
     }
 
-    private static byte[] Key(int i) => Encoding.ASCII.GetBytes($"key-{i}");
+    private static UInt128 Key(int i) => Hash.Of(Encoding.ASCII.GetBytes($"key-{i}"));
 }
