@@ -58,7 +58,7 @@ internal sealed record CompareOptions
             CellScale full = CellScale.Of(Gibibytes, TimeSpan.FromSeconds(Seconds), soak);
             CellScale scale =
                 IsQuick ? CellScale.Quick(soak)
-                : Cells is [CellCatalog.Headline or CellCatalog.DataPath] ? full.Shortened()
+                : Cells is [CellCatalog.Headline or CellCatalog.DataPath or CellCatalog.Efficiency] ? full.Shortened()
                 : full;
             // A quarter of this preset's volume is written in a third of a second, which one pause of the host can double.
             if (Cells is [CellCatalog.DataPath] && !IsQuick)
@@ -74,6 +74,8 @@ internal sealed record CompareOptions
             --baseline FILE    another moldau executable, measured instead of Apache Kafka
             --cells headline   three short runs of the cells of bench/RESULTS.md, whose tables and chart are replaced
             --cells data-path  two short runs of a cell for each part of the data path
+            --cells efficiency three short runs of the cells for CPU time, production's width and the broker on one core
+            --cells features   two runs of a cell for each feature: codecs, TLS, compaction, transactions, groups, recovery
             --warmup-seconds N a warm-up that has not put the JIT compiler to rest begins no round after this time (300)
             --runs N           how often each is measured (5)
             --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
@@ -129,10 +131,13 @@ internal sealed record CompareOptions
     private static CompareOptions PresetOf(string[] args)
     {
         var brief = new CompareOptions { Attempts = 1, Gibibytes = 0.5 };
-        return args.Contains("--quick") ? brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 }
-            : args.Contains(CellCatalog.Headline) ? brief with { Runs = 3, WarmupSeconds = 600 }
-            : args.Contains(CellCatalog.DataPath) ? brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 }
-            : new CompareOptions();
+        if (args.Contains("--quick"))
+            return brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 };
+        if (args.Contains(CellCatalog.Headline) || args.Contains(CellCatalog.Efficiency))
+            return brief with { Runs = 3, WarmupSeconds = 600 };
+        if (args.Contains(CellCatalog.DataPath))
+            return brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 };
+        return args.Contains(CellCatalog.Features) ? brief with { Runs = 2 } : new CompareOptions();
     }
 
     private static Driver DriverOf(string value) =>

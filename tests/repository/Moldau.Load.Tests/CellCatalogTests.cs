@@ -1,4 +1,5 @@
 using Moldau.Load.Compare;
+using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Cells;
 using Moldau.Load.Startup;
 
@@ -57,6 +58,24 @@ public sealed class CellCatalogTests
             headline.Select(cell => cell.Name).ToHashSet(),
             headline.SelectMany(cell => cell.Figures).Select(each => (each.Against ?? each.AgainstOurs)?.Cell).OfType<string>().ToHashSet()
         );
+    }
+
+    [Theory]
+    [InlineData(CellCatalog.Efficiency, "width", "cluster-idle-partitions", "one-core-wide-full", "one-core-consume-big")]
+    [InlineData(CellCatalog.Features, "produce-gzip", "compaction-lz4", "metadata-1000", "offset-commit-1")]
+    public void A_preset_chooses_its_cells(string preset, params string[] some) =>
+        Assert.Superset(some.ToHashSet(), CellCatalog.Chosen([preset], Driver.Both).Select(cell => cell.Name).ToHashSet());
+
+    [Fact]
+    public void Cells_on_one_core_share_a_broker_and_that_of_production_width_shares_none()
+    {
+        ILookup<BrokerKind, string> byKind = CellCatalog.All.OfType<ServedCell>().ToLookup(cell => cell.Kind, cell => cell.Name);
+
+        Assert.Equal(
+            CellCatalog.Chosen(["one-core"], Driver.Both).Select(cell => cell.Name),
+            Assert.Single(byKind, kind => kind.Key.IsOnOneCore)
+        );
+        Assert.Equal(["width"], Assert.Single(byKind, kind => kind.Contains("width")));
     }
 
     [Fact]

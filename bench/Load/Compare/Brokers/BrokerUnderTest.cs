@@ -18,13 +18,21 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     private readonly int[] encryptedPorts;
     private KafkaClient? client;
 
-    private BrokerUnderTest(Contender contender, FlushTier tier, int count, IReadOnlyDictionary<string, string> beside, bool isEncrypted)
+    private BrokerUnderTest(
+        Contender contender,
+        FlushTier tier,
+        int count,
+        IReadOnlyDictionary<string, string> beside,
+        bool isEncrypted,
+        CoreSplit? cores
+    )
     {
         (Contender, Tier) = (contender, tier);
         folder = Directory.CreateTempSubdirectory("moldau-load-").FullName;
         IReadOnlyList<NodeSetup> setups = count == 1 ? [new NodeSetup(folder, FreePorts.NextPair())] : NodeSetup.OfCluster(folder, count);
         encryptedPorts = isEncrypted ? [.. setups.Select(static _ => FreePorts.NextPair())] : [];
-        nodes = [.. setups.Select((setup, i) => new NodeProcess(contender.Program, Configure(setup, i)))];
+        NodeProgram program = cores?.Pin(contender.Program) ?? contender.Program;
+        nodes = [.. setups.Select((setup, i) => new NodeProcess(program, Configure(setup, i)))];
 
         NodeSetup Configure(NodeSetup setup, int index)
         {
@@ -111,15 +119,17 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     /// <param name="nodes">How many nodes there are.</param>
     /// <param name="beside">Configuration beside that of the tier; null: none.</param>
     /// <param name="isEncrypted">Whether the nodes also listen with TLS. Those of a cluster then use it between them.</param>
+    /// <param name="cores">The core of the nodes; null if they may use all.</param>
     public static async Task<BrokerUnderTest> StartAsync(
         Contender contender,
         FlushTier tier,
         int nodes = 1,
         IReadOnlyDictionary<string, string>? beside = null,
-        bool isEncrypted = false
+        bool isEncrypted = false,
+        CoreSplit? cores = null
     )
     {
-        var broker = new BrokerUnderTest(contender, tier, nodes, beside ?? new Dictionary<string, string>(), isEncrypted);
+        var broker = new BrokerUnderTest(contender, tier, nodes, beside ?? new Dictionary<string, string>(), isEncrypted, cores);
         try
         {
             await Task.WhenAll(broker.nodes.Select(node => contender.Program.PrepareAsync(node.Setup, CancellationToken.None)));

@@ -41,11 +41,19 @@ internal abstract class ServedCell(string name, string what, FlushTier tier, IRe
     /// <summary>Gets whether the nodes use TLS.</summary>
     public virtual bool IsEncrypted => false;
 
+    /// <summary>Gets whether the broker has one core and the driver the others, so that the broker is the bottleneck.</summary>
+    public bool IsOnOneCore { get; init; }
+
+    /// <summary>Gets the settings of a broker that the cell has to itself; null if it shares one.</summary>
+    public virtual IReadOnlyDictionary<string, string>? OwnBroker => null;
+
+    public BrokerKind Kind => new(Tier, Nodes, IsEncrypted, IsOnOneCore, OwnBroker is null ? null : Name);
+
     /// <summary>Gets the load that makes a broker compile what the cell needs. Equal loads of several cells run once.</summary>
     public virtual WarmupLoad WarmUp => Warmup.ReplayAsync;
 
-    // Clusters take long to start.
-    public override bool IsDefault => Nodes == 1;
+    // Each further kind of broker takes long to start and to warm up.
+    public override bool IsDefault => Nodes == 1 && !IsOnOneCore && OwnBroker is null;
 
     /// <returns>A value for each of its figures; the last ones, which say what a bare loop needs, may be missing beside Apache
     /// Kafka.</returns>

@@ -15,6 +15,12 @@ internal static class CellCatalog
     /// <summary>The name that chooses a cell for each part of the data path, to compare two builds.</summary>
     public const string DataPath = "data-path";
 
+    /// <summary>The name that chooses the cells of the aims for CPU time and for the rate on one core.</summary>
+    public const string Efficiency = "efficiency";
+
+    /// <summary>The name that chooses a cell for each feature beside plain producing and consuming.</summary>
+    public const string Features = "features";
+
     private const int BigBatch = 256 * 1024,
         BigRecord = 1024,
         SmallBatch = 8 * 1024,
@@ -35,6 +41,9 @@ internal static class CellCatalog
         new EverydayCell(EverydayCell.OneNode),
         new ProductionCell { Nodes = 3 },
         new EverydayCell(EverydayCell.ThreeNodes) { Nodes = 3 },
+        new ProductionWidthCell(ProductionWidthCell.OneNode),
+        new ProductionWidthCell(ProductionWidthCell.ThreeNodes) { Nodes = 3 },
+        new IdleNeighboursCell { Nodes = 3 },
         Big("produce-big-1-acks1", 1, 1, FlushTier.PageCache),
         Big("produce-big-1-all", 1, -1, FlushTier.PageCache),
         Big("produce-big-50-acks1", 50, 1, FlushTier.PageCache),
@@ -52,6 +61,8 @@ internal static class CellCatalog
         .. OneRecord(),
         Compressed("lz4", CompressionType.Lz4),
         Compressed("zstd", CompressionType.Zstd),
+        Compressed("snappy", CompressionType.Snappy),
+        Compressed("gzip", CompressionType.Gzip),
         new ProduceCell(
             "produce-idempotent",
             "produce, 1 KiB records in 256 KiB batches, 1 partition, acks=all, idempotent",
@@ -124,6 +135,7 @@ internal static class CellCatalog
         new DefaultsCell(),
         .. WidthCatalog.All,
         new MemoryCell("memory-defaults", "resident memory after the cells above", FlushTier.Defaults, [new("MB under load")]),
+        .. OneCore(),
         .. Clients(),
         new LatencyCell(
             "t1-latency",
@@ -133,6 +145,9 @@ internal static class CellCatalog
             [new("p50 ms"), new("p99 ms"), new("p99.9 ms"), new(LatencyCell.BareP99)]
         ),
         new TransactionsCell("transactions", 1, FlushTier.PageCache),
+        .. RequestCell.All,
+        new CompactionCell("compaction-small", SmallRecord, Confluent.Kafka.CompressionType.None),
+        new CompactionCell("compaction-lz4", BigRecord, Confluent.Kafka.CompressionType.Lz4),
         new RebalanceCell(),
         new ShareCell(),
         new StartCell(),
@@ -177,6 +192,36 @@ internal static class CellCatalog
         "failover-kill-broker",
     ];
 
+    private static readonly string[] EfficiencyCells =
+    [
+        EverydayCell.OneNode,
+        ProductionWidthCell.OneNode,
+        IdleNeighboursCell.CellName,
+        "librdkafka-produce-big",
+        "librdkafka-consume-big",
+        "librdkafka-keyed",
+        "producer-perf",
+        "wide-full",
+        "one-core",
+    ];
+
+    private static readonly string[] FeatureCells =
+    [
+        "produce-lz4",
+        "produce-zstd",
+        "produce-snappy",
+        "produce-gzip",
+        "tls",
+        "compaction",
+        "transactions",
+        "share",
+        "metadata",
+        "offset-commit",
+        "rebalance",
+        "recovery-1",
+        "recovery-1000",
+    ];
+
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput), new(Cost)];
 
     /// <summary>The cells that names choose: a whole name, or how names begin.</summary>
@@ -189,6 +234,8 @@ internal static class CellCatalog
         {
             [Headline] => HeadlineCells,
             [DataPath] => DataPathCells,
+            [Efficiency] => EfficiencyCells,
+            [Features] => FeatureCells,
             _ => names,
         };
         foreach (string name in names)
@@ -229,6 +276,61 @@ internal static class CellCatalog
             ProduceVolume.Compressed,
             BigFigures
         );
+
+    private static IEnumerable<Cell> OneCore() =>
+        [
+            new ProduceCell(
+                "one-core-produce-big",
+                "produce, 1 KiB records in 256 KiB batches, 6 partitions, acks=all",
+                FlushTier.Defaults,
+                6,
+                BigTemplate,
+                batch => new ProducePlan(batch, 6, BigDepth, -1),
+                ProduceVolume.Big,
+                BigFigures
+            )
+            {
+                IsOnOneCore = true,
+            },
+            new ProduceCell(
+                "one-core-produce-small",
+                "produce, 100 B records in 8 KiB batches, 6 partitions, acks=all, 48 connections",
+                FlushTier.Defaults,
+                6,
+                SmallTemplate,
+                batch => new ProducePlan(batch, 48, BigDepth, -1),
+                ProduceVolume.Small,
+                [new(Records), new(Cost)]
+            )
+            {
+                IsOnOneCore = true,
+            },
+            WidthCatalog.OnOneCore("one-core-wide-full"),
+            new ConsumeCell(
+                "one-core-consume-big",
+                "consume from the page cache, 256 KiB batches, 4 consumers",
+                BigTemplate,
+                4,
+                ConsumeKind.Big,
+                BigFigures,
+                FlushTier.Defaults
+            )
+            {
+                IsOnOneCore = true,
+            },
+            new ConsumeCell(
+                "one-core-consume-small",
+                "consume from the page cache, 8 KiB batches of 100 B records, 4 consumers",
+                SmallTemplate,
+                4,
+                ConsumeKind.Small,
+                [new(Records), new(Cost)],
+                FlushTier.Defaults
+            )
+            {
+                IsOnOneCore = true,
+            },
+        ];
 
     private static IEnumerable<Cell> Stock(string client)
     {

@@ -46,6 +46,9 @@ internal sealed record CellScale
     /// <summary>Partitions of the cell in which a node is killed while they are idle.</summary>
     public required int IdlePartitions { get; init; }
 
+    /// <summary>Partitions of the cells of production's width. Half as many stand beside the busy ones of the everyday load.</summary>
+    public required int WidthPartitions { get; init; }
+
     /// <summary>Partitions of the cells that write the first record to each.</summary>
     public required int ColdPartitions { get; init; }
 
@@ -76,6 +79,7 @@ internal sealed record CellScale
             FillBytes = 10_000_000_000,
             Partitions = 10_000,
             IdlePartitions = 100_000,
+            WidthPartitions = 3000,
             ColdPartitions = 2000,
             FailoverPartitions = 1000,
             IdleConnections = 5000,
@@ -107,6 +111,7 @@ internal sealed record CellScale
             FillBytes = 200_000_000,
             Partitions = 500,
             IdlePartitions = 500,
+            WidthPartitions = 200,
             ColdPartitions = 50,
             FailoverPartitions = 60,
             IdleConnections = 200,

@@ -14,8 +14,9 @@ internal sealed class ConsumeCell(
     Func<BatchTemplate> batch,
     int consumers,
     ConsumeKind kind,
-    IReadOnlyList<Figure> figures
-) : ServedCell(name, what, FlushTier.PageCache, figures)
+    IReadOnlyList<Figure> figures,
+    FlushTier tier = FlushTier.PageCache
+) : ServedCell(name, what, tier, figures)
 {
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
@@ -40,15 +41,17 @@ internal sealed class ConsumeCell(
             Disk.Forget(Segments(broker, topic));
         // From the cache a pass takes too little time to be measured alone; from the disk there is only one that is cold.
         Passes passes = await ReadAsync(broker, topic, ends, kind == ConsumeKind.Cold ? TimeSpan.Zero : scale.Time);
-        if (kind != ConsumeKind.Cold)
-            bare = await BareMegabytesPerSecondAsync(broker, topic, template, ends, scale.Time);
         double megabytes = passes.Effort.MegabytesPerSecond(passes.Bytes);
-        return
+        double[] own =
         [
             kind == ConsumeKind.Small ? passes.Effort.PerSecond(passes.Records) : megabytes,
             passes.Effort.SecondsPerGigabyte(passes.Bytes),
-            100 * megabytes / bare,
         ];
+        if (Figures.Count == own.Length)
+            return own;
+        if (kind != ConsumeKind.Cold)
+            bare = await BareMegabytesPerSecondAsync(broker, topic, template, ends, scale.Time);
+        return [.. own, 100 * megabytes / bare];
     }
 
     private static async Task<Passes> ReadAsync(BrokerUnderTest broker, TestTopic topic, long[] ends, TimeSpan atLeast)

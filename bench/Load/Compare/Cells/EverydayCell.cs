@@ -17,7 +17,7 @@ internal sealed class EverydayCell(string name)
     public const string OneNode = "everyday",
         ThreeNodes = "cluster-everyday";
 
-    private const int Partitions = 12;
+    public const int Partitions = 12;
 
     private static readonly int[] Rates = [2000, 100, 0];
 
@@ -49,7 +49,8 @@ internal sealed class EverydayCell(string name)
                     ["cores", "cores of the JIT compiler", "end-to-end p50 ms", "context switches per request", "system calls per request"]
             ).Select(figure => FormattableString.Invariant($"{rate:N0} records/s: {figure}"));
 
-    private static async Task WarmUpAsync(BrokerUnderTest broker, CellScale scale)
+    /// <summary>Runs the load at its highest rate.</summary>
+    public static async Task WarmUpAsync(BrokerUnderTest broker, CellScale scale)
     {
         await using TestTopic topic = await TestTopic.CreateAsync(broker, TestTopic.Unique("warmup"), Partitions);
         await using var load = new EverydayLoad(broker.Bootstrap, topic);

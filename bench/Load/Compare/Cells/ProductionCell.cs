@@ -32,9 +32,7 @@ internal sealed class ProductionCell()
 
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
-        ProductionClients clients = ProductionClients.Of(
-            scale.Tools ?? throw new ReplayException("Apache Kafka's clients are not here: name them by --peer")
-        );
+        JavaProgram clients = JavaProgram.Of(scale, "ProductionClients", EncryptedListener.Certificate.Replace('\n', '|'));
         await using TestTopic topic = await TestTopic.CreateAsync(broker, TestTopic.Unique(Name), Partitions);
         await topic.InSyncAsync();
         TimeSpan time = scale.LatencyTime,
@@ -56,6 +54,7 @@ internal sealed class ProductionCell()
             .. await RunAsync("transactions", time * 2 / 3),
         ];
 
-        Task<double[]> RunAsync(string work, TimeSpan length) => clients.RunAsync(work, broker.EncryptedBootstrap, topic.Name, length);
+        Task<double[]> RunAsync(string work, TimeSpan length) =>
+            clients.AskAsync($"{work} {broker.EncryptedBootstrap} {topic.Name} {(long)length.TotalMilliseconds}");
     }
 }

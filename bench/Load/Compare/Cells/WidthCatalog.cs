@@ -39,7 +39,10 @@ internal static class WidthCatalog
         ];
     }
 
-    private static ProduceCell Of(string name, int nodes, FlushTier tier, Figure[] figures) =>
+    /// <summary>Returns the load of <see cref="AtFullSpeed"/> for a broker on one core.</summary>
+    public static Cell OnOneCore(string name) => Of(name, 1, FlushTier.Defaults, [new(Records), new(Cost)], isOnOneCore: true);
+
+    private static ProduceCell Of(string name, int nodes, FlushTier tier, Figure[] figures, bool isOnOneCore = false) =>
         new(
             name,
             $"produce, 200 B records in 2 KiB batches, {Partitions} partitions, acks=all, {Connections} connections with {Depth} requests in flight",
@@ -52,6 +55,7 @@ internal static class WidthCatalog
         )
         {
             Nodes = nodes,
+            IsOnOneCore = isOnOneCore,
             IsOursAlone = tier == FlushTier.PageCache,
         };
 }

@@ -111,8 +111,13 @@ internal static class ComparisonTable
     private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results)
     {
         CellResult result = results[cell.Name];
-        string title =
-            $"`{cell.Name}`: {(cell is ServedCell { Nodes: > 1 } served ? $"{served.Nodes} nodes and replicas; " : "")}{cell.What}";
+        string broker = cell switch
+        {
+            ServedCell { Nodes: > 1 } served => $"{served.Nodes} nodes and replicas; ",
+            ServedCell { IsOnOneCore: true } => "the broker on one core; ",
+            _ => "",
+        };
+        string title = $"`{cell.Name}`: {broker}{cell.What}";
         foreach (Figure figure in cell.Figures.Where(figure => result.Figures.Contains(figure.Name)))
         {
             double?[] ours = result.OursOf(figure.Name),

@@ -19,8 +19,8 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
     /// <param name="runs">How often each cell is measured with each contender.</param>
     public async Task RunAsync(int runs)
     {
-        foreach (var together in cells.OfType<ServedCell>().GroupBy(static cell => (cell.Tier, cell.Nodes, cell.IsEncrypted)))
-            await ServeAsync([.. together], runs);
+        foreach (var together in cells.OfType<ServedCell>().GroupBy(static cell => cell.Kind))
+            await ServeAsync(together.Key, [.. together], runs);
         foreach (LifeCell cell in cells.OfType<LifeCell>())
         {
             for (int run = 0; run < runs; run++)
@@ -37,8 +37,9 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
     private static bool Runs(Contender contender, Cell cell) =>
         contender.IsOurs || cell.NeedsPeer || (cell is ServedCell && contender.Program is MoldauProgram);
 
-    private async Task ServeAsync(ServedCell[] together, int runs)
+    private async Task ServeAsync(BrokerKind kind, ServedCell[] together, int runs)
     {
+        await using CoreSplit? cores = kind.IsOnOneCore ? await CoreSplit.BeginAsync() : null;
         List<BrokerUnderTest> started = [],
             warm = [];
         try
@@ -66,10 +67,10 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
 
         async Task StartAsync(Contender contender, ServedCell[] served)
         {
-            (FlushTier tier, int nodes) = (served[0].Tier, served[0].Nodes);
-            Console.WriteLine($"{contender.Name}, {tier.Describe()}, {nodes} node{(nodes == 1 ? "" : "s")}");
+            Console.WriteLine($"{contender.Name}, {kind}");
             await TurnToAsync(null);
-            started.Add(active = await BrokerUnderTest.StartAsync(contender, tier, nodes, isEncrypted: served[0].IsEncrypted));
+            active = await BrokerUnderTest.StartAsync(contender, kind.Tier, kind.Nodes, served[0].OwnBroker, kind.IsEncrypted, cores);
+            started.Add(active);
             await Warmup.RunAsync(active, scale, [.. served.Select(static cell => cell.WarmUp).Distinct()]);
             warm.Add(active);
         }

@@ -66,7 +66,8 @@ internal sealed class BatchTemplate
         return value;
     }
 
-    private static byte[] Text(Random random, int number, int length)
+    /// <summary>Returns a value of JSON that compresses well.</summary>
+    public static byte[] Text(Random random, int number, int length)
     {
         var text = new System.Text.StringBuilder();
         while (text.Length < length)
