@@ -12,6 +12,7 @@ internal sealed class FollowerState(BrokerId id, long lastCaughtUpMs)
 
     private Offset leaderEndAtLastFetch = Offset.None;
     private long lastFetchMs = Never;
+    private long caughtUpMs = lastCaughtUpMs;
 
     public BrokerId Id => id;
 
@@ -25,7 +26,10 @@ internal sealed class FollowerState(BrokerId id, long lastCaughtUpMs)
     public long? BrokerEpoch { get; private set; }
 
     /// <summary>Gets the latest time at which the follower had every record that the leader had then.</summary>
-    public long LastCaughtUpMs { get; private set; } = lastCaughtUpMs;
+    public long LastCaughtUpMs => Math.Max(caughtUpMs, Idle?.RepeatedAtMs ?? Never);
+
+    /// <summary>Gets the session that stands in for the follower's fetches; null if there is none.</summary>
+    public IIdleFetch? Idle { get; private set; }
 
     /// <summary>
     /// Gets or sets whether the follower is in the maximal ISR: the committed one, or the one that the leader has proposed.
@@ -38,12 +42,18 @@ internal sealed class FollowerState(BrokerId id, long lastCaughtUpMs)
     /// </summary>
     public bool IsExcluded { get; set; }
 
+    /// <summary>Returns whether a fetch tells the same as the last one.</summary>
+    public bool IsRepeatedBy(in FollowerFetch fetch) =>
+        fetch.Offset == LogEnd && fetch.LogStart == LogStart && fetch.BrokerEpoch == BrokerEpoch;
+
     public void Fetched(in FollowerFetch fetch, long nowMs)
     {
+        if (!IsRepeatedBy(fetch))
+            EndIdle();
         if (fetch.Offset >= fetch.LeaderEnd)
-            LastCaughtUpMs = Math.Max(LastCaughtUpMs, nowMs);
+            caughtUpMs = Math.Max(caughtUpMs, nowMs);
         else if (leaderEndAtLastFetch >= 0 && fetch.Offset >= leaderEndAtLastFetch)
-            LastCaughtUpMs = Math.Max(LastCaughtUpMs, lastFetchMs);
+            caughtUpMs = Math.Max(caughtUpMs, lastFetchMs);
         if (fetch.LeaderEnd > leaderEndAtLastFetch)
             leaderEndAtLastFetch = fetch.LeaderEnd;
         lastFetchMs = nowMs;
@@ -52,8 +62,30 @@ internal sealed class FollowerState(BrokerId id, long lastCaughtUpMs)
         BrokerEpoch = fetch.BrokerEpoch;
     }
 
+    /// <summary>Counts each request of a session as a repetition of the last fetch, which was at the end of the leader's log.</summary>
+    public void BeginIdle(IIdleFetch fetch)
+    {
+        EndIdle();
+        Idle = fetch;
+    }
+
+    /// <summary>Keeps the time of the session's last request, and ignores later ones.</summary>
+    public void EndIdle()
+    {
+        if (Idle is null)
+            return;
+        long repeatedAtMs = Idle.RepeatedAtMs;
+        caughtUpMs = Math.Max(caughtUpMs, repeatedAtMs);
+        lastFetchMs = Math.Max(lastFetchMs, repeatedAtMs);
+        Idle = null;
+    }
+
     /// <summary>Called when the controller has removed the follower from the ISR. It is caught up again with its next fetches.</summary>
-    public void Removed() => LastCaughtUpMs = Never;
+    public void Removed()
+    {
+        EndIdle();
+        caughtUpMs = Never;
+    }
 
     /// <summary>Returns whether the follower has all records, or had them within a time.</summary>
     public bool IsCaughtUp(Offset leaderEnd, long nowMs, long lagMs) => LogEnd == leaderEnd || nowMs - LastCaughtUpMs <= lagMs;

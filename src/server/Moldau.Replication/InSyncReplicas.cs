@@ -70,6 +70,13 @@ internal sealed class InSyncReplicas(BrokerId self, IBrokerStates brokers, long 
             follower.IsExcluded = excluded.Contains(follower.Id);
     }
 
+    /// <summary>Called when the leader's log has grown, so that no follower has all records.</summary>
+    public void LogGrew()
+    {
+        foreach (FollowerState follower in followers)
+            follower.EndIdle();
+    }
+
     /// <summary>Returns the follower with an id; null if there is none.</summary>
     public FollowerState? Find(BrokerId id)
     {

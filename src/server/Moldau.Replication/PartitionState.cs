@@ -170,7 +170,11 @@ public sealed class PartitionState(BrokerId self, bool countsFlushedOnly, IBroke
     public bool Appended(Offset end, long nowMs)
     {
         if (end > LogEnd)
+        {
             LogEnd = end;
+            inSync.LogGrew();
+        }
+
         return Advance(nowMs);
     }
 
@@ -217,12 +221,38 @@ public sealed class PartitionState(BrokerId self, bool countsFlushedOnly, IBroke
         if (fetch.BrokerEpoch != -1 && brokers.StatusOf(fetch.Follower) is { IsAlive: true } status && status.Epoch > fetch.BrokerEpoch)
             return FollowerFetchResult.Refused;
         bool hasNewLogStart = fetch.LogStart != follower.LogStart;
+        bool hasEndedIdle = follower.Idle is not null && !follower.IsRepeatedBy(fetch);
         follower.Fetched(fetch, nowMs);
         bool mayJoin = !follower.IsInSync && fetch.Offset >= HighWatermark && fetch.Offset >= EpochStart;
         if (mayJoin && IsBeingRemoved && !follower.IsExcluded)
             mayJoin = PrepareHandOver(inSync.Lowest(fetch.Offset, LogEnd, nowMs), mayBeUnreadable: false, nowMs);
         IsrChange? change = mayJoin ? inSync.Add(follower, LeaderEpoch, PartitionEpoch) : null;
-        return new FollowerFetchResult(ErrorCode.None, Advance(nowMs), hasNewLogStart, change);
+        return new FollowerFetchResult(ErrorCode.None, Advance(nowMs), hasNewLogStart, hasEndedIdle, change);
+    }
+
+    /// <summary>
+    /// Lets a session repeat a follower's last fetch without further calls of <see cref="FollowerFetched"/>, until the log grows. Returns
+    /// false if such a call could change more than the time at which the follower was caught up: records are uncommitted or missing there,
+    /// or it may yet join the ISR.
+    /// </summary>
+    /// <param name="fetch">The fetch.</param>
+    /// <param name="idle">The session's repetitions of it.</param>
+    /// <param name="hasReplaced">
+    /// Whether another session has repeated it until now, which has to read the partition again. That one may be the follower's current
+    /// session: a request on a closed connection can end after its successor.
+    /// </param>
+    public bool TryBeginIdle(in FollowerFetch fetch, IIdleFetch idle, out bool hasReplaced)
+    {
+        hasReplaced = false;
+        if (inSync.Find(fetch.Follower) is not { } follower || !follower.IsRepeatedBy(fetch))
+            return false;
+        if (fetch.Offset != LogEnd || HighWatermark != LogEnd)
+            return false;
+        if (!follower.IsExcluded && !Isr.Contains(follower.Id))
+            return false;
+        hasReplaced = follower.Idle is { } other && other != idle;
+        follower.BeginIdle(idle);
+        return true;
     }
 
     /// <summary>

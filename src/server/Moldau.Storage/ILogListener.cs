@@ -31,6 +31,9 @@ public interface ILogListener
     /// </summary>
     void Damaged(PartitionLog log) { }
 
+    /// <summary>Called when <see cref="PartitionLog.LogStartOffset"/> has changed, for any reason, with the lock of the log held.</summary>
+    void StartChanged(PartitionLog log) { }
+
     /// <summary>Called when another file than a segment was found damaged, also before the listener was set. Locks may be held.</summary>
     void FileDamaged(DamagedFile file) { }
 

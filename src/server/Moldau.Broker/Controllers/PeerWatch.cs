@@ -61,6 +61,9 @@ internal sealed class PeerWatch(
     /// <summary>Gets the connections to the other brokers, over which the ISR is also asked to confirm a leader.</summary>
     public BrokerChannel Brokers { get; } = connect();
 
+    /// <summary>Gets whether <see cref="DoubtsAbout"/> may find doubts about some partition.</summary>
+    public bool HasDoubts => !doubts.IsEmpty;
+
     /// <summary>Gets whether no other broker vouches for this one, although some may be running.</summary>
     public bool IsCutOff =>
         session.IsInterrupted

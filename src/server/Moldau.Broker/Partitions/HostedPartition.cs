@@ -103,8 +103,8 @@ internal sealed class HostedPartition : IPartition
 
     public LogConfig Config => Log.Config;
 
-    /// <summary>Gets whether the flushes of the disk have made no progress for long enough that the controller may demote it.</summary>
-    public bool IsStalled => Log.Directory.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs;
+    /// <summary>Gets whether the directory of the log <see cref="HasStalled"/>.</summary>
+    public bool IsStalled => HasStalled(Log.Directory);
 
     public object Disk => Log.Directory;
 
@@ -140,6 +140,9 @@ internal sealed class HostedPartition : IPartition
                 return state.IsLeader ? (state.LeaderEpoch, state.InSyncSince) : null;
         }
     }
+
+    /// <summary>Returns whether the flushes of a directory have made no progress for long enough that the controller may demote it.</summary>
+    public static bool HasStalled(LogDirectory directory) => directory.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs;
 
     // The detectors' facts. Only those that the use depends on are read, because Produce and Fetch ask for each partition.
     public ReplicaVerdict Check(ReplicaUse use, ReadOnlySpan<byte> batch = default, string? transactionalId = null)
@@ -299,7 +302,7 @@ internal sealed class HostedPartition : IPartition
         WakeAll();
     }
 
-    /// <summary>Wakes all waiting requests, because the leader has changed or the log directory has failed.</summary>
+    /// <summary>Wakes all waiting requests and idle sessions, after a change of anything but the log end and the high watermark.</summary>
     public void WakeAll()
     {
         Watchers.Wake();

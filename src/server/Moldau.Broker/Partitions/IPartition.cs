@@ -55,8 +55,8 @@ internal interface IPartition
     ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true);
 
     /// <summary>
-    /// Gets the requests that wait until the high watermark, the leader or the state of the log changes. They never resume on the stack of
-    /// the caller that wakes them, but through the <see cref="ActionQueue"/> or the scheduler.
+    /// Gets the requests and sessions that wait until the high watermark, the log start, the leader or the state of the log changes.
+    /// Requests never resume on the stack of the caller that wakes them, but through the <see cref="ActionQueue"/> or the scheduler.
     /// </summary>
     Watchers Watchers { get; }
 

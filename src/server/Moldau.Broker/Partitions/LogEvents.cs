@@ -60,7 +60,13 @@ internal sealed class LogEvents(
         PartitionFlushed?.Invoke(log);
     }
 
-    public void Damaged(PartitionLog log) => (log.Partition == metadataLog ? MetadataLogDamaged : LogDamaged)?.Invoke();
+    public void StartChanged(PartitionLog log) => partitions.Of(log.Partition)?.WakeAll();
+
+    public void Damaged(PartitionLog log)
+    {
+        partitions.Of(log.Partition)?.WakeAll();
+        (log.Partition == metadataLog ? MetadataLogDamaged : LogDamaged)?.Invoke();
+    }
 
     public void FileDamaged(DamagedFile file) => OtherFileDamaged?.Invoke(file);
 

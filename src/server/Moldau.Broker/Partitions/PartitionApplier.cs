@@ -355,10 +355,9 @@ internal sealed class PartitionApplier(
         bool concernsAllTopics = resource == ConfigResource.ClusterDefault || resource == ConfigResource.Broker(options.NodeId);
         if (resource.Type != ConfigResourceType.Topic && !concernsAllTopics)
             return;
-        foreach (IGrouping<string, HostedPartition> topic in partitions.All.GroupBy(partition => partition.Name.Topic))
+        IEnumerable<HostedPartition> concerned = concernsAllTopics ? partitions.All : partitions.OfTopic(resource.Name);
+        foreach (IGrouping<string, HostedPartition> topic in concerned.GroupBy(static partition => partition.Name.Topic))
         {
-            if (!concernsAllTopics && topic.Key != resource.Name)
-                continue;
             (LogConfig config, int minInSync) = settings.Of(image, topic.Key);
             foreach (HostedPartition partition in topic)
             {

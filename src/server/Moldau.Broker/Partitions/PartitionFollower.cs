@@ -118,8 +118,10 @@ internal sealed class PartitionFollower(HostedPartition partition, GuardedState 
                 return ErrorCode.FencedLeaderEpoch;
             state.Truncated(log.LogEndOffset);
             shared.Publish();
-            return ErrorCode.None;
         }
+
+        partition.WakeAll();
+        return ErrorCode.None;
     }
 
     // Another node may have led in an epoch that was skipped. The entry into the ISR cannot wait for the leader's next response: an idle

@@ -29,13 +29,13 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
                 shared.Publish();
             }
 
-            partition.Watchers.Wake();
+            partition.WakeAll();
         }
     }
 
     /// <summary>
-    /// Gets the fetches of followers, which wait until the log grows, or the leader or the state of the log changes. A new high watermark
-    /// does not wake them.
+    /// Gets the fetches and sessions of followers, which wait until the log grows, or its start, the leader, the ISR or the state of the log
+    /// changes. A new high watermark does not wake them. On a follower, its own fetcher waits here.
     /// </summary>
     public Watchers FollowerWatchers { get; } = new();
 
@@ -103,6 +103,8 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
 
             if (result.HasAdvanced || result.HasNewLogStart || isHandingOver)
                 partition.Watchers.Wake();
+            if (result.HasEndedIdle)
+                FollowerWatchers.Wake();
             if (result.Change is { } change)
                 replication.RequestIsr(partition, change);
             return result.Error;
@@ -115,6 +117,18 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
         }
     }
 
+    /// <summary>Lets a session repeat a follower's last fetch, if <see cref="PartitionState.TryBeginIdle"/> allows it.</summary>
+    public bool TryBeginIdle(in FollowerFetch fetch, IIdleFetch idle)
+    {
+        bool isIdle,
+            hasReplaced;
+        lock (shared.Gate)
+            isIdle = state.TryBeginIdle(fetch, idle, out hasReplaced);
+        if (hasReplaced)
+            FollowerWatchers.Wake();
+        return isIdle;
+    }
+
     /// <summary>
     /// Requests that lagging followers leave the ISR, and advances the high watermark if it has waited for one that can no longer join.
     /// Called periodically, and when other brokers or the demotions have changed.
@@ -122,7 +136,8 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
     public void ReviewFollowers()
     {
         IsrChange? change;
-        bool hasAdvanced;
+        bool hasAdvanced,
+            hasOutOfSync;
         lock (shared.Gate)
         {
             // Followers cannot fetch from a failed log directory. Without them in the ISR, no other leader could be elected.
@@ -130,10 +145,14 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
                 return;
             change = state.RemoveLagging(shared.NowMs);
             hasAdvanced = (ExcludeReplicas(shared.NowMs) | state.FollowersReviewed(shared.NowMs)) && shared.Publish();
+            hasOutOfSync = state.HasReplicaOutOfSync;
         }
 
         if (hasAdvanced)
             partition.Watchers.Wake();
+        // An idle follower that was excluded may join with its next fetch.
+        if (hasOutOfSync)
+            FollowerWatchers.Wake();
         if (change is not null)
             replication.RequestIsr(partition, change);
     }
@@ -148,7 +167,7 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
             shared.Publish();
         }
 
-        partition.Watchers.Wake();
+        partition.WakeAll();
     }
 
     /// <summary>Called when the controller has refused a change of the ISR. Returns whether to request it again.</summary>

@@ -25,6 +25,10 @@ internal sealed class PartitionTable : IPartitionTable
             .SelectMany(static topic => topic.Partitions)
             .OfType<HostedPartition>();
 
+    /// <summary>Returns the partitions of a topic, in the order of their numbers.</summary>
+    public IEnumerable<HostedPartition> OfTopic(string topic) =>
+        byName.TryGetValue(topic, out HostedTopic? hosted) ? hosted.Partitions.OfType<HostedPartition>() : [];
+
     /// <summary>Finds a partition by topic name.</summary>
     public bool TryGet(string topic, int partition, [NotNullWhen(true)] out HostedPartition? found)
     {
@@ -65,6 +69,7 @@ internal sealed class PartitionTable : IPartitionTable
             return null;
         HostedTopic rest = topic.Without(partition);
         Traffic.Leave(removed, rest.IsEmpty, () => Replace(topic, rest));
+        removed.WakeAll();
         return removed;
     }
 

@@ -12,6 +12,9 @@ internal sealed class ReplicaDamage(PartitionLog log)
     private volatile SentRecords[] sent = [];
     private volatile (long From, long To, LeaderEpoch Epoch)[] givenUp = [];
 
+    /// <summary>Gets whether the log has damaged ranges. A new one wakes all watchers of the partition.</summary>
+    public bool Exists => log.Damage.Count > 0;
+
     /// <summary>Gets or sets the ranges of which no copy is left.</summary>
     public DamagedRange[] Lost
     {

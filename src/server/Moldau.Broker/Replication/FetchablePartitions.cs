@@ -1,4 +1,5 @@
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
 
 namespace Moldau.Broker.Replication;
 
@@ -7,7 +8,11 @@ namespace Moldau.Broker.Replication;
 /// <param name="Position">From where it is fetched.</param>
 internal readonly record struct NextFetch(FollowedPartition Followed, FollowerPosition Position);
 
-/// <summary>Holds the partitions of a fetcher and determines which of them can be fetched. Thread-safe.</summary>
+/// <summary>
+/// Holds the partitions of a fetcher and determines which of them can be fetched. Idle partitions stay in the fetch session, and are not
+/// looked at (docs/design/requests.md#idle-partitions). Thread-safe, except the members that deal with due and idle partitions: those
+/// belong to the fetcher's loop.
+/// </summary>
 /// <param name="countsFlushedOnly">Whether a partition is fetched only when its records are flushed.</param>
 /// <param name="throttle">The throttle for reassignments.</param>
 /// <param name="nowMs">Returns the monotonic time in milliseconds.</param>
@@ -21,6 +26,8 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
 
     private readonly Lock gate = new();
     private readonly Dictionary<ReplicaKey, FollowedPartition> partitions = [];
+    private readonly List<FollowedPartition> addedOrRemoved = [];
+    private readonly ChangeList<FollowedPartition> changes = new();
     private long lastFlushMs;
     private int unflushed;
     private long bytesAhead;
@@ -33,6 +40,12 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
                 return partitions.Count;
         }
     }
+
+    /// <summary>Gets the partitions that are not idle, with those that were removed and may still be in the session.</summary>
+    public List<FollowedPartition> Due => changes.Due;
+
+    /// <summary>Gets whether the session has idle partitions, for which the fetcher has to go on fetching.</summary>
+    public bool HasIdle => changes.IdleCount > 0;
 
     /// <summary>Gets whether a partition waits for a flush.</summary>
     public bool AreFlushing => Volatile.Read(ref unflushed) > 0;
@@ -48,7 +61,10 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
         // Before the loop can find the partition, or its first fetch could tell the leader of records that are not durable here.
         AwaitFlush(partition, isRequested: false);
         lock (gate)
+        {
             partitions[partition.Key] = partition;
+            addedOrRemoved.Add(partition);
+        }
     }
 
     public void Remove(FollowedPartition partition)
@@ -57,9 +73,10 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
         {
             if (partitions.GetValueOrDefault(partition.Key) == partition)
                 partitions.Remove(partition.Key);
+            partition.IsRemoved = true;
+            addedOrRemoved.Add(partition);
         }
 
-        partition.IsRemoved = true;
         // AwaitFlush marks the wait and then reads IsRemoved, this method does the reverse. With the barrier, one of the two ends the wait.
         Interlocked.MemoryBarrier();
         if (partition.TryEndWait(nowMs(), always: true))
@@ -74,43 +91,63 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
     }
 
     /// <summary>
-    /// Lists the partitions that can be fetched now, with their positions. Returns when the next of the others can be, unless that depends
-    /// on a flush.
+    /// Lists the due partitions that can be fetched now, with their positions. Returns when the next of the others can be, unless that
+    /// depends on a flush.
     /// </summary>
-    public long CollectReady(List<NextFetch> ready)
+    /// <param name="ready">The list to fill.</param>
+    /// <param name="areAllDue">Whether the idle partitions have to be listed too, for a new session.</param>
+    public long CollectReady(List<NextFetch> ready, bool areAllDue)
     {
         ready.Clear();
+        TakeChanges(areAllDue);
         (long aheadBefore, bytesAhead) = (bytesAhead, 0);
         long now = nowMs(),
             next = long.MaxValue,
             throttledUntil = now + (long)Math.Min(Math.Ceiling(throttle.Delay.TotalMilliseconds), Limits.ThrottleCheckMs);
-        lock (gate)
+        foreach (FollowedPartition followed in changes.Due)
         {
-            foreach (FollowedPartition followed in partitions.Values)
-            {
-                bool isAhead = followed.IsUnflushed && !EndFailedWait(followed);
-                if (isAhead)
-                    bytesAhead += followed.BytesAhead;
-                if (isAhead && (followed.LeaderHighWatermark < 0 || aheadBefore >= BytesAheadMax(followed)))
-                    continue;
-                long readyAt = followed.RetryAtMs;
-                // A replica that is in sync is never delayed, so that it stays in the ISR.
-                if (throttledUntil > now && followed.Lag != 0 && throttle.Includes(followed.Partition.Name))
-                    readyAt = Math.Max(readyAt, throttledUntil);
-                if (followed is { IsPaced: true, HasGained: true } && MayPace(followed))
-                    readyAt = Math.Max(readyAt, now + PaceMs(followed));
-                if (readyAt > now)
-                    next = Math.Min(next, readyAt);
-                else if (
-                    followed.Partition.Follower.FollowerPosition is { } position
-                    && position.LeaderEpoch == followed.Epoch
-                    && (followed.MayFetchAhead(position.LogEnd) || (!isAhead && MayTell(followed, position)))
-                )
-                    ready.Add(new NextFetch(followed, position));
-            }
+            if (followed.IsRemoved)
+                continue;
+            followed.Observe(followed.Partition.Replicas.FollowerWatchers);
+            bool isAhead = followed.IsUnflushed && !EndFailedWait(followed);
+            if (isAhead)
+                bytesAhead += followed.BytesAhead;
+            if (isAhead && (followed.LeaderHighWatermark < 0 || aheadBefore >= BytesAheadMax(followed)))
+                continue;
+            long readyAt = ReadyAt(followed, now, throttledUntil);
+            if (readyAt > now)
+                next = Math.Min(next, readyAt);
+            else if (
+                followed.Partition.Follower.FollowerPosition is { } position
+                && position.LeaderEpoch == followed.Epoch
+                && (followed.MayFetchAhead(position.LogEnd) || (!isAhead && MayTell(followed, position)))
+            )
+                ready.Add(new NextFetch(followed, position));
         }
 
         return next;
+    }
+
+    /// <summary>Called when a request has been filled. Makes the partitions idle whose next fetch would be the same.</summary>
+    public void Settle(ReplicaFetchSession session)
+    {
+        foreach (FollowedPartition followed in changes.Due)
+        {
+            if (followed.IsRemoved && !session.Contains(followed))
+                changes.Remove(followed);
+        }
+
+        changes.Settle(static (followed, sent) => followed.IsAtRest && sent.Contains(followed), session);
+    }
+
+    /// <summary>Makes a partition due, because the leader has sent something for it.</summary>
+    public void Answered(FollowedPartition followed) => changes.MakeDue(followed);
+
+    /// <summary>Ends the subscriptions when the loop ends. The partitions would otherwise keep the fetcher in memory.</summary>
+    public void Unsubscribe()
+    {
+        TakeChanges(areAllDue: true);
+        changes.Due.ForEach(changes.Remove);
     }
 
     /// <summary>Excludes a partition until its records are flushed, if the leader is told only what is durable here.</summary>
@@ -171,6 +208,40 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
 
     /// <summary>Returns whether a new replica may be slowed down for producers. A throttle replaces that pace.</summary>
     public bool MayPace(FollowedPartition followed) => followed.Partition.CanJoinLater && !throttle.HasRateFor(followed.Partition.Name);
+
+    private void TakeChanges(bool areAllDue)
+    {
+        lock (gate)
+        {
+            foreach (FollowedPartition followed in addedOrRemoved)
+            {
+                if (followed.IsRemoved)
+                    changes.MakeDue(followed);
+                else
+                    changes.Add(followed);
+            }
+
+            addedOrRemoved.Clear();
+            if (areAllDue)
+            {
+                foreach (FollowedPartition followed in partitions.Values)
+                    changes.MakeDue(followed);
+            }
+        }
+
+        changes.TakeReported();
+    }
+
+    private long ReadyAt(FollowedPartition followed, long now, long throttledUntil)
+    {
+        long readyAt = followed.RetryAtMs;
+        // A replica that is in sync is never delayed, so that it stays in the ISR.
+        if (throttledUntil > now && followed.Lag != 0 && throttle.Includes(followed.Partition.Name))
+            readyAt = Math.Max(readyAt, throttledUntil);
+        if (followed is { IsPaced: true, HasGained: true } && MayPace(followed))
+            readyAt = Math.Max(readyAt, now + PaceMs(followed));
+        return readyAt;
+    }
 
     // The wait is short, so that the fetcher notices when the ISR shrinks or a throttle is set.
     private static long PaceMs(FollowedPartition followed) =>

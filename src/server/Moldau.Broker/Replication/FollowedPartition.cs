@@ -1,4 +1,5 @@
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Replication;
@@ -10,7 +11,7 @@ internal readonly record struct ReplicaKey(Uuid TopicId, int Partition);
 /// Represents a partition that this node follows in one leader epoch. The state belongs to the loop of its fetcher; metrics read it, and
 /// the flush of the log clears <see cref="IsUnflushed"/>. A new epoch needs a new instance.
 /// </summary>
-internal sealed class FollowedPartition(HostedPartition partition, BrokerId leader, LeaderEpoch epoch)
+internal sealed class FollowedPartition(HostedPartition partition, BrokerId leader, LeaderEpoch epoch) : Subscriber<FollowedPartition>
 {
     private const long Unknown = -1;
 
@@ -127,6 +128,12 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
 
     /// <summary>Gets whether all records are durable.</summary>
     public bool IsFlushed => partition.Log.FlushedOffset >= partition.Log.LogEndOffset;
+
+    /// <summary>
+    /// Gets whether only a response or a change of the replica can give the fetcher work: the partition waits for no flush, retry,
+    /// throttle, comparison or repair.
+    /// </summary>
+    public bool IsAtRest => Lag == 0 && Errors == 0 && !IsUnflushed && !IsRemoved && IsCompared && !partition.Damage.Exists;
 
     private bool IsDurable => !IsSavingStart && IsFlushed;
 

@@ -23,16 +23,19 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
     private int epoch = FirstEpoch;
     private int requestNumber;
 
-    /// <summary>
-    /// Adds the differences between the session and the partitions to fetch next. The order of the partitions matters if the leader has no
-    /// room for a session.
-    /// </summary>
-    public void Fill(FetchRequest request, List<NextFetch> wanted)
+    /// <summary>Gets whether the next request has to name all partitions, because the leader has no session.</summary>
+    public bool NeedsAll => epoch == FirstEpoch;
+
+    /// <summary>Adds the differences between the session and the partitions to fetch next.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="wanted">The due partitions that can be fetched. Their order matters if the leader has no room for a session.</param>
+    /// <param name="due">All due partitions. Those that are not wanted leave the session; the idle ones stay as they are.</param>
+    public void Fill(FetchRequest request, List<NextFetch> wanted, List<FollowedPartition> due)
     {
         request.SessionId = id;
         request.SessionEpoch = epoch;
         // The positions of the last request are needed until its response has been handled.
-        if (epoch == FirstEpoch)
+        if (NeedsAll)
             known.Clear();
         requestNumber++;
         FetchRequest.FetchTopic? topic = null;
@@ -40,7 +43,7 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
         {
             ReplicaKey key = followed.Key;
             bool isChanged = !known.TryGetValue(key, out Entry last) || last.Position != position;
-            known[key] = new Entry(position, requestNumber);
+            known[key] = new Entry(followed, position, requestNumber);
             if (!isChanged)
                 continue;
             if (topic is null || topic.TopicId != key.TopicId)
@@ -52,8 +55,11 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
             Add(topic, key.Partition, position, followed.IsPaced ? partitionMaxBytes : MaxBytes(followed.FlushMs));
         }
 
-        Forget(request);
+        Forget(request, due);
     }
+
+    /// <summary>Returns whether a partition was part of the last fetch.</summary>
+    public bool Contains(FollowedPartition followed) => known.TryGetValue(followed.Key, out Entry entry) && entry.Followed == followed;
 
     /// <summary>Returns the position that the last request had for a partition; null if it was not part of the fetch.</summary>
     public FollowerPosition? PositionOf(ReplicaKey key) => known.TryGetValue(key, out Entry entry) ? entry.Position : null;
@@ -97,12 +103,13 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
     private int MaxBytes(long flushMs) =>
         (int)Math.Max(partitionMaxBytes, Math.Min(partitionMaxBytes * (1 + flushMs / ReplicaFlushMsPerFetch), responseMaxBytes));
 
-    private void Forget(FetchRequest request)
+    private void Forget(FetchRequest request, List<FollowedPartition> due)
     {
         FetchRequest.ForgottenTopic? topic = null;
-        foreach ((ReplicaKey key, Entry entry) in known)
+        foreach (FollowedPartition followed in due)
         {
-            if (entry.RequestNumber == requestNumber)
+            ReplicaKey key = followed.Key;
+            if (!known.TryGetValue(key, out Entry entry) || entry.Followed != followed || entry.RequestNumber == requestNumber)
                 continue;
             known.Remove(key);
             if (topic is null || topic.TopicId != key.TopicId)
@@ -115,5 +122,5 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
         }
     }
 
-    private readonly record struct Entry(FollowerPosition Position, int RequestNumber);
+    private readonly record struct Entry(FollowedPartition Followed, FollowerPosition Position, int RequestNumber);
 }

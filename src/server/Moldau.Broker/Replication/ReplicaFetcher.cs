@@ -110,6 +110,10 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         changed.Set();
     }
 
+    /// <inheritdoc cref="ReplicaFetchSession.PositionOf"/>
+    /// <remarks>Not thread-safe: only for a caller that runs on the same thread as the loop.</remarks>
+    public FollowerPosition? PositionOf(ReplicaKey key) => session.PositionOf(key);
+
     /// <summary>Called after the log of a partition was flushed.</summary>
     public void Flushed(FollowedPartition partition)
     {
@@ -134,10 +138,10 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             // Also before: a flush that ends during the call has excluded its partition, which must not wait at the leader for records of
             // the others.
             bool areFlushing = partitions.AreFlushing;
-            long nextMs = partitions.CollectReady(ready);
+            long nextMs = partitions.CollectReady(ready, areAllDue: session.NeedsAll);
             areFlushing |= partitions.AreFlushing;
             long? heldUntilMs = pacing.HoldUntil(services.NowMs, partitions.LastFlushMs);
-            if (ready.Count > 0 && (!areFlushing || (hasReceived && heldUntilMs is null)))
+            if ((ready.Count > 0 || partitions.HasIdle) && (!areFlushing || (hasReceived && heldUntilMs is null)))
             {
                 hasReceived = await FetchAsync(areFlushing ? 0 : (int)Math.Clamp(nextMs - services.NowMs, 0, MaxWaitMs));
                 continue;
@@ -150,6 +154,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             await changed.WaitUntilAsync(nextMs, services.NowMs);
         }
 
+        partitions.Unsubscribe();
         return NextTurn.WhenWoken;
     }
 
@@ -202,7 +207,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             MinBytes = options.MinBytes,
             MaxBytes = maxBytes,
         };
-        session.Fill(request, ready);
+        session.Fill(request, ready, partitions.Due);
+        partitions.Settle(session);
         isPolling = maxWaitMs > 0;
         long sentMs = services.NowMs;
         FetchResponse response = await leader.FetchAsync(request, buffer);
@@ -265,6 +271,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
 
     private async ValueTask ConcludeAsync(FollowedPartition followed, FetchResponse.PartitionData data, Offset end, FetchOutcome outcome)
     {
+        partitions.Answered(followed);
         if (outcome == FetchOutcome.OutOfRange)
             outcome = await services.Logs.ResetAsync(followed, data, leader);
         if (outcome == FetchOutcome.MovedToTier && services.TierStarts is { } starts)

@@ -140,12 +140,11 @@ internal sealed class ReplicaFetcherPool(
             Remove(current);
         }
 
-        if (position is not { } next)
+        if (hosted is null || position is not { } next)
             return;
-        int number = FetcherNumbers.Of(hosted!.Name, spread) + (demotions.Covers(nodeId, hosted.Log.Directory.Id) ? spread : 0);
         var partition = new FollowedPartition(hosted, next.Leader, next.LeaderEpoch)
         {
-            Fetcher = FetcherOf(next.Leader, number),
+            Fetcher = FetcherOf(next.Leader, NumberOf(hosted)),
             CanAskLeader = metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
         };
         partition.MustAskLeader = partition.CanAskLeader && next.LeaderEpoch > 0 && (!hosted.IsHistoryUnknown || partition.HasOnlyStart);
@@ -154,6 +153,9 @@ internal sealed class ReplicaFetcherPool(
         partition.Fetcher.Add(partition);
         grown.Add(partition.Fetcher);
     }
+
+    private int NumberOf(HostedPartition hosted) =>
+        FetcherNumbers.Of(hosted.Name, spread) + (demotions.Covers(nodeId, hosted.Log.Directory.Id) ? spread : 0);
 
     // Once for all partitions of a change.
     private void Expedite()
@@ -176,6 +178,8 @@ internal sealed class ReplicaFetcherPool(
         spread = fetchersPerLeader();
         foreach (FollowedPartition partition in followed.Values.ToArray())
         {
+            if (fetchers.GetValueOrDefault((partition.Leader, NumberOf(partition.Partition))) == partition.Fetcher)
+                continue;
             Remove(partition);
             Update(partition.Key);
         }

@@ -8,7 +8,7 @@ namespace Moldau.Broker.Scheduling;
 /// request continues from the <see cref="ActionQueue"/>, on a socket thread or on the scheduler, never on the stack of the append that has
 /// woken it. Each wait needs an instance of its own.
 /// </summary>
-internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
+internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction, IWatcher
 {
     private static readonly LoopPool<Waiter> Idle = new(TransportLimits.IdleWaits, TransportLimits.IdleWaits);
 
@@ -64,6 +64,8 @@ internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
             source.SetResult(woken);
         return true;
     }
+
+    void IWatcher.Wake() => TryEnd(true);
 
     void IQueuedAction.Run()
     {

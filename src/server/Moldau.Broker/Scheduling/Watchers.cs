@@ -1,41 +1,52 @@
 namespace Moldau.Broker.Scheduling;
 
 /// <summary>
-/// Represents the requests that wait for a partition. All of them are woken together, and those that have to wait longer are added again.
-/// Thread-safe.
+/// Represents the requests and sessions that wait for a change of a partition. All of them are woken together, and those that have to wait
+/// longer are added again. Thread-safe.
 /// </summary>
 internal sealed class Watchers
 {
-    /// <summary>Number of waiters of a partition at which completed ones are first removed from the list.</summary>
+    /// <summary>Number of watchers of a partition at which completed ones are first removed from the list.</summary>
     private const int WatchersBeforePrune = 16;
 
     private readonly Lock gate = new();
-    private List<Waiter>? waiting;
+    private List<IWatcher>? waiting;
 
     // The emptied list of the last wake-up.
-    private List<Waiter>? spare;
+    private List<IWatcher>? spare;
     private int pruneAt = WatchersBeforePrune;
+    private int wakeUps;
 
-    /// <summary>Adds a waiter, which is removed by the next wake-up.</summary>
-    public void Add(Waiter waiter)
+    /// <summary>Gets the number of wake-ups so far, which wraps around. A reader that finds the same number again has missed no change.</summary>
+    public int WakeUps => Volatile.Read(ref wakeUps);
+
+    /// <summary>Adds a watcher, which is removed by the next wake-up.</summary>
+    public void Add(IWatcher watcher)
     {
         lock (gate)
         {
             waiting ??= Interlocked.Exchange(ref spare, null) ?? [];
             if (waiting.Count >= pruneAt)
                 Prune();
-            waiting.Add(waiter);
+            waiting.Add(watcher);
         }
     }
 
-    /// <summary>Wakes all waiters.</summary>
+    /// <summary>Removes a watcher, unless a wake-up has taken it.</summary>
+    public void Remove(IWatcher watcher)
+    {
+        lock (gate)
+            waiting?.Remove(watcher);
+    }
+
+    /// <summary>Wakes all watchers.</summary>
     public void Wake()
     {
-        // The caller has just changed the partition. With the barrier a waiter that is being added either sees the change, or is seen here.
-        Interlocked.MemoryBarrier();
+        // The caller has just changed the partition. With this barrier a watcher that is being added either sees the change, or is seen here.
+        Interlocked.Increment(ref wakeUps);
         if (Volatile.Read(ref waiting) is null)
             return;
-        List<Waiter>? woken;
+        List<IWatcher>? woken;
         lock (gate)
         {
             woken = waiting;
@@ -44,8 +55,8 @@ internal sealed class Watchers
 
         if (woken is null)
             return;
-        foreach (Waiter waiter in woken)
-            waiter.TryEnd(true);
+        foreach (IWatcher watcher in woken)
+            watcher.Wake();
         woken.Clear();
         if (woken.Capacity <= WatchersBeforePrune)
             Volatile.Write(ref spare, woken);
@@ -55,7 +66,17 @@ internal sealed class Watchers
     // appends.
     private void Prune()
     {
-        waiting!.RemoveAll(static waiter => waiter.IsDone);
+        waiting!.RemoveAll(static watcher => watcher.IsDone);
         pruneAt = Math.Max(WatchersBeforePrune, waiting.Count * 2);
     }
+}
+
+/// <summary>Represents an entry of <see cref="Watchers"/>. Called on any thread.</summary>
+internal interface IWatcher
+{
+    /// <summary>Gets whether the watcher no longer needs a wake-up.</summary>
+    bool IsDone { get; }
+
+    /// <summary>Called after a change. The caller may hold locks, so that no request may continue on its stack.</summary>
+    void Wake();
 }

@@ -140,8 +140,12 @@ internal sealed class LogState
         get => Volatile.Read(ref field);
         set
         {
-            StartEpoch = value == field ? StartEpoch : -1;
+            if (value == field)
+                return;
+            StartEpoch = -1;
             Volatile.Write(ref field, value);
+            if (Ticket is { } ticket)
+                Directory.Listener.StartChanged(ticket.Owner);
         }
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Broker.Handlers;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Tests.Insight;
 using Moldau.Broker.Tests.Metrics;
@@ -195,14 +196,14 @@ public sealed class ConnectionBudgetTests
             {
                 RawClient client = await world.ConnectAsync();
                 async Task<int> SessionAsync(int replica = -1) =>
-                    (await client.AskAsync(FetchOf(1500, sessionEpoch: 0, replica), 12)).SessionId;
+                    (await client.AskAsync(FetchOf(1200, sessionEpoch: 0, replica), 12)).SessionId;
 
                 Assert.NotEqual(0, await SessionAsync());
                 Assert.Equal(0, await SessionAsync());
                 Assert.NotEqual(0, await SessionAsync(replica: 2));
                 await world.PassAsync(121);
                 Assert.NotEqual(0, await SessionAsync());
-                Assert.Equal(1500 * 320, world.Node.Memory.FetchSessions.Used);
+                Assert.Equal(1200 * FetchSessionCache.PartitionBytes, world.Node.Memory.FetchSessions.Used);
             }
         );
 

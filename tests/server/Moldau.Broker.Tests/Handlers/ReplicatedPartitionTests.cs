@@ -323,6 +323,7 @@ public sealed class ReplicatedPartitionTests
         led.AskAsync(
             new FetchHandler(
                 new FetchSessionLookup(new FetchSessionCache(led.Scheduler, 0)),
+                new IdleTargets(led.Metadata, led.Scheduler.Time),
                 new FetchReader(led.Finder),
                 new FetchResponseWriter(led.Metadata),
                 new FetchWait(led.Purgatory),

@@ -149,6 +149,7 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
             new ApiVersionsHandler(() => table!, Metadata, "cluster", id, static () => 1),
             new FetchHandler(
                 new FetchSessionLookup(new FetchSessionCache(process.Scheduler, 1000)),
+                new IdleTargets(Metadata, process.Scheduler.Time),
                 new FetchReader(finder, throttles.Leader),
                 new FetchResponseWriter(Metadata, throttles.Leader),
                 new FetchWait(purgatory),

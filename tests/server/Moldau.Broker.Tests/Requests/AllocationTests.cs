@@ -57,6 +57,7 @@ public sealed class AllocationTests : IAsyncLifetime
             new ProduceHandler(finder, metadata, purgatory, scheduler),
             new FetchHandler(
                 new FetchSessionLookup(new FetchSessionCache(scheduler, 0)),
+                new IdleTargets(metadata, scheduler.Time),
                 new FetchReader(finder),
                 new FetchResponseWriter(metadata),
                 new FetchWait(purgatory),

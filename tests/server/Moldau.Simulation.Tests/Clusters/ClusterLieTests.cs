@@ -26,6 +26,7 @@ public sealed class ClusterLieTests
     [InlineData("early-acknowledgements", 8)]
     [InlineData("refused-commits", 202)]
     [InlineData("lost-isr-changes", 42)]
+    [InlineData("missed-wake-ups", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(ClusterLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => ClusterScenario.Play(seed, lie));
 }

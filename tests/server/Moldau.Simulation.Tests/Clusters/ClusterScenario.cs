@@ -64,7 +64,11 @@ internal sealed class ClusterScenario
         hasChangingVoters = world.Random.Chance(400);
         cluster = new SimulatedCluster(world, world.Random.Pick(Layouts), properties, hasChangingVoters);
         foreach (SimulatedNode node in cluster.Nodes)
+        {
             node.Host.Disk.Lie = lie.Disk;
+            node.BrokerStarted = lie.Broker;
+        }
+
         if (!hasSlowNodes)
             SeededVolumes.Attach(world, cluster.Nodes);
         if (hasSlowDisks)

@@ -53,6 +53,8 @@ internal sealed class ClusterWatch(SimulatedWorld world, SimulatedCluster cluste
 
         if (!node.IsServing)
             return;
+        if (node.IsBroker)
+            SessionAuditor.CheckFetchers(node.Host.Name, running);
         foreach (HostedPartition partition in running.Part<StoragePart>().Partitions.All)
         {
             (BrokerId leader, LeaderEpoch epoch) = partition.Leadership;

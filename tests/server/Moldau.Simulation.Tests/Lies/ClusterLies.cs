@@ -1,6 +1,7 @@
 using Moldau.Fixtures;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Lies;
 
@@ -32,6 +33,7 @@ internal static class ClusterLies
         InMessages("early-acknowledgements", "was before", MessageLieCatalog.EarlyAcknowledgements),
         InMessages("refused-commits", "was acknowledged, and", MessageLieCatalog.RefusedCommits),
         InMessages("lost-isr-changes", "was committed in epoch", static () => MessageLieCatalog.LostIsrChanges(replicas: 3)),
+        new("missed-wake-ups", SessionAuditor.Finding, DiskLie.None) { Broker = SessionLies.LoseSubscriptions },
     ];
 
     private static Lie OnDisks(string name, string finding, DiskLie lie) => new(name, finding, lie);

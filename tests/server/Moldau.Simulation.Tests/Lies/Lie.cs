@@ -1,3 +1,4 @@
+using Moldau.Broker;
 using Moldau.Simulation.Disk;
 
 namespace Moldau.Simulation.Tests.Lies;
@@ -16,6 +17,9 @@ internal sealed record Lie(string Name, string Finding, DiskLie Disk)
 
     /// <summary>Creates, for one world, what alters messages; null: nothing does.</summary>
     public Func<MessageLie>? Messages { get; init; }
+
+    /// <summary>Gets what changes each started broker; null: nothing does.</summary>
+    public Action<BrokerNode>? Broker { get; init; }
 
     /// <summary>Gets whether a single node runs without its journal, which would bring back what a segment loses.</summary>
     public bool DisablesJournal { get; init; }

@@ -50,11 +50,17 @@ internal sealed class SimulatedNode
     /// <summary>Gets or sets what starts a built-in service on each started node. The service stops before the node does.</summary>
     public Func<BrokerNode, IAsyncDisposable>? Service { get; set; }
 
+    /// <summary>Gets or sets what is called when a node with the role of a broker has started.</summary>
+    public Action<BrokerNode>? BrokerStarted { get; set; }
+
     /// <summary>Gets or sets what stands between this node and the network from the next start on.</summary>
     public Func<ITransport, ITransport> Seam { get; set; } = static transport => transport;
 
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
+
+    /// <summary>Gets whether the node has the role of a broker.</summary>
+    public bool IsBroker => Properties.GetValueOrDefault("process.roles", "broker").Contains("broker", StringComparison.Ordinal);
 
     /// <summary>How often it has been started.</summary>
     public int Boots { get; private set; }
@@ -214,6 +220,12 @@ internal sealed class SimulatedNode
             world.Trace.Lines?.Invoke($"{Host.Name} gives up: {failure.Message}");
             Reports.Warned?.Invoke(failure.Message);
             return;
+        }
+
+        if (IsBroker)
+        {
+            SessionAuditor.Attach(world, Host.Name, starting);
+            BrokerStarted?.Invoke(starting);
         }
 
         IsServing = true;

@@ -20,11 +20,13 @@ internal static class ColdTargets
     public static void Begin(FetchPlan plan, FetchIsolation isolation, int maxBytes, int readsMax, Watchers watchers)
     {
         int reads = 0;
-        for (FetchTarget? target = plan.First; target is not null && reads < readsMax; target = target.Next)
-            reads += target.Result.IsCold ? 1 : 0;
+        foreach (FetchTarget target in plan.Targets)
+            reads += target.Result.IsCold && reads < readsMax ? 1 : 0;
         long used = 0;
-        for (FetchTarget? target = plan.First; target is not null && reads > 0 && (used == 0 || used < maxBytes); target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
+            if (reads == 0 || (used > 0 && used >= maxBytes))
+                return;
             used += target.Result.Records.Length;
             if (!target.Result.IsCold)
                 continue;
@@ -46,7 +48,7 @@ internal static class ColdTargets
     public static (bool IsPending, long Bytes) ProgressOf(FetchPlan plan)
     {
         (bool IsPending, long Bytes) progress = default;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
             if (target.Cold is { } read)
                 progress = (progress.IsPending || !read.IsDone, progress.Bytes + read.Bytes);
@@ -70,7 +72,7 @@ internal static class ColdTargets
     /// <summary>Abandons the reads whose results were not taken.</summary>
     public static void End(FetchPlan plan)
     {
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
             target.Cold?.Dispose();
             target.Cold = null;

@@ -11,9 +11,10 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>Fetch (key 1, v4-18): returns record batches. Waits up to <c>MaxWaitMs</c> for <c>MinBytes</c>.</summary>
 /// <remarks>
-/// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="FetchReader"/> reads them, <see cref="FetchWait"/> waits
-/// if there are too few bytes, and <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the
-/// connection sends with sendfile. A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or
+/// Steps: <see cref="FetchSessionLookup"/> determines the partitions, <see cref="IdleTargets"/> leaves out those without news,
+/// <see cref="FetchReader"/> reads the others, <see cref="FetchWait"/> waits if there are too few bytes, and
+/// <see cref="FetchResponseWriter"/> fills the response. Records are regions of log files, which the connection sends with sendfile.
+/// A consumer gets records that only the tier has through <see cref="ColdTargets"/>, or
 /// REPLICA_NOT_AVAILABLE if it cannot be reached; a follower gets OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405).
 /// A broker with replica id -3 is answered by <see cref="AnyReplicaFetch"/>.
 /// v7 has sessions (KIP-227), v9 leader epochs (KIP-320), v11 fetches from followers and the preferred replica (KIP-392), v12 diverging
@@ -25,6 +26,7 @@ namespace Moldau.Broker.Handlers;
 /// </remarks>
 internal sealed class FetchHandler(
     FetchSessionLookup sessions,
+    IdleTargets idle,
     FetchReader reader,
     FetchResponseWriter writer,
     FetchWait wait,
@@ -100,6 +102,7 @@ internal sealed class FetchHandler(
             string listener = context.Connection.Listener.Name;
             context.Connection.Usage?.Account.FetchesIn(context.Request.RackId);
             context.ResponseBytesHint = writer.Fill(context.Response, context.Version, plan, origin, listener, context.Connection.Usage);
+            IdleTargets.Settle(plan, origin);
         }
         catch
         {
@@ -211,9 +214,7 @@ internal sealed class FetchHandler(
         lease = default;
         if (WaitMemory is null || plan.Session is not null || origin.IsFollower)
             return true;
-        long bytes = 0;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
-            bytes += FetchSessionCache.PartitionBytes;
+        long bytes = (long)plan.Targets.Count * FetchSessionCache.PartitionBytes;
         return bytes <= UnleasedWaitBytes || WaitMemory.TryTake(bytes, null, out lease);
     }
 
@@ -241,7 +242,8 @@ internal sealed class FetchHandler(
         long bytes = 0;
         bool isUrgent = false;
         plan.HasCold = plan.HasBeyondEnd = false;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        idle.Collect(plan, origin);
+        foreach (FetchTarget target in plan.Targets)
         {
             await reader.ReadAsync(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin);
             if (target.Result.IsCold)
@@ -262,7 +264,7 @@ internal sealed class FetchHandler(
 
     private static void DropRecords(FetchPlan plan)
     {
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
             target.DropRecords();
     }
 }

@@ -4,15 +4,14 @@ using Moldau.Protocol;
 namespace Moldau.Broker.Handlers;
 
 /// <summary>
-/// Represents the partitions that a Fetch request reads, in order: those of the session, or those of the request if there is no session.
-/// Reused together with the request context.
+/// Represents the partitions that a Fetch request reads, in order: those of the session that are not idle, or those of the request if
+/// there is no session. Reused together with the request context.
 /// </summary>
 internal sealed class FetchPlan
 {
-    private readonly List<FetchTarget> targets = [];
+    private readonly List<FetchTarget> targets = [],
+        reusable = [];
     private readonly Dictionary<FetchKey, FetchTarget> byKey = [];
-    private FetchTarget? first;
-    private int count;
 
     /// <summary>Gets the session; null if the client has none.</summary>
     public FetchSession? Session { get; private set; }
@@ -26,19 +25,18 @@ internal sealed class FetchPlan
     /// <summary>Gets or sets whether the last read has found a partition that is <see cref="FetchResult.IsBeyondEnd"/>.</summary>
     public bool HasBeyondEnd { get; set; }
 
-    /// <summary>Gets whether there are no partitions to read.</summary>
-    public bool IsEmpty => First is null;
+    /// <summary>Gets whether there are no partitions to wait for. A session is never empty.</summary>
+    public bool IsEmpty => Session is null && targets.Count == 0;
 
-    /// <summary>Gets the first partition. The others are linked by <see cref="FetchTarget.Next"/>.</summary>
-    public FetchTarget? First => Session is null ? first : Session.First;
+    /// <summary>Gets the partitions to read.</summary>
+    public List<FetchTarget> Targets => Session?.Changes.Due ?? targets;
 
     /// <summary>Resets the plan for a fetch without a session.</summary>
     public void Begin()
     {
         Session = null;
         IsIncremental = false;
-        first = null;
-        count = 0;
+        targets.Clear();
         byKey.Clear();
     }
 
@@ -64,18 +62,13 @@ internal sealed class FetchPlan
 
     private FetchTarget Append(string? topic, Uuid topicId, int partition)
     {
-        if (count == targets.Count)
-            targets.Add(new FetchTarget());
-        FetchTarget target = targets[count];
+        if (targets.Count == reusable.Count)
+            reusable.Add(new FetchTarget());
+        FetchTarget target = reusable[targets.Count];
         target.Topic = topic;
         target.TopicId = topicId;
         target.Partition = partition;
-        target.Next = null;
-        if (count == 0)
-            first = target;
-        else
-            targets[count - 1].Next = target;
-        count++;
+        targets.Add(target);
         return target;
     }
 }

@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Replication;
 using Moldau.Security;
@@ -112,7 +113,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         if (leadership is null)
             return;
         List<(FetchTarget, IPartition, Task<bool>)> checks = [];
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
             if (target.Result is { IsBeyondEnd: true, Source: { } partition })
                 checks.Add((target, partition, leadership.IsLatestAsync(partition.Name, target.Result.EndEpoch, cancellation)));
@@ -139,6 +140,9 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         ErrorCode error = origin.ById
             ? partitions.Find(target.TopicId, target.Partition, out IPartition? partition)
             : partitions.Find(target.Topic!, target.Partition, out partition);
+        // Only the first read of a request records the progress of a follower, so a later one does not make up for a change.
+        if (!origin.IsRepeated && partition is not null)
+            target.Observe(WatchersOf(partition, origin.Isolation));
         if (origin.Access is not null && Check(origin.Access, target, origin.ById, partition) is not ErrorCode.None and var refusal)
             error = refusal;
         epoch = error == ErrorCode.None && !origin.IsFollower ? partition!.Leadership.Epoch : LeaderEpoch.None;
@@ -162,6 +166,8 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             read.Release();
         else
             Complete(target, origin, begun, read);
+        // The second admission has observed the partition anew, but has not repeated the read.
+        target.Invalidate();
     }
 
     private void Complete(FetchTarget target, in FetchOrigin origin, in BegunRead begun, in PartitionRead read)
@@ -258,14 +264,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     // After the read: a follower that has diverged or is out of range does not have the records below its fetch offset.
     private static void RecordProgress(FetchTarget target, IPartition partition, FetchOrigin origin, LeaderEpoch epoch, long leaderEnd)
     {
-        var fetch = new FollowerFetch(
-            new BrokerId(origin.ReplicaId),
-            (Offset)target.FetchOffset,
-            (Offset)target.FollowerLogStart,
-            (Offset)leaderEnd,
-            origin.BrokerEpoch
-        );
-        ErrorCode error = partition.Replicas.FollowerFetched(fetch, epoch);
+        ErrorCode error = partition.Replicas.FollowerFetched(target.AsFollowerFetch(origin, leaderEnd), epoch);
         if (error == ErrorCode.None)
         {
             // The fetch may have committed records.
@@ -290,6 +289,10 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             FetchIsolation.LastStable => partition.LastStableOffset,
             _ => partition.LogEndOffset,
         };
+
+    /// <summary>Returns the watchers that are woken when the end of the readable records, or anything else in the result, changes.</summary>
+    public static Watchers WatchersOf(IPartition partition, FetchIsolation isolation) =>
+        isolation == FetchIsolation.LogEnd ? partition.Replicas.FollowerWatchers : partition.Watchers;
 
     // If the client sends the epoch of its last record, the response tells where its log diverges from this one (KIP-320, KIP-595).
     private static bool HasDiverged(FetchTarget target, IPartition partition, long readableEnd)

@@ -24,11 +24,8 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
     {
         long bytes = 0;
         FetchResponse.FetchableTopicResponse? topic = null;
-        FetchTarget? next,
-            last = LastOf(plan);
-        for (FetchTarget? target = plan.First; target is not null; target = next)
+        foreach (FetchTarget target in plan.Targets)
         {
-            next = target == last ? null : target.Next;
             if (plan.IsIncremental && !target.HasChanged())
                 continue;
             if (topic is null || topic.TopicId != target.TopicId || topic.Topic != (target.Topic ?? ""))
@@ -64,7 +61,7 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
     public static long SizeOf(FetchPlan plan)
     {
         long bytes = ResponseBytes;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
             if (!plan.IsIncremental || target.HasChanged())
                 bytes += PartitionBytes + target.Result.Records.Length;
@@ -99,15 +96,6 @@ internal sealed class FetchResponseWriter(MetadataCache metadata, ReplicationThr
         )
             events?.Add(reset);
         usage.Resets = resets.IsEmpty ? null : resets;
-    }
-
-    // The loop ends at the original last partition, because partitions with records are moved behind it.
-    private static FetchTarget? LastOf(FetchPlan plan)
-    {
-        FetchTarget? last = plan.First;
-        while (last?.Next is { } next)
-            last = next;
-        return last;
     }
 
     private static void Fill(FetchResponse.PartitionData partition, FetchTarget target, FetchIsolation isolation)

@@ -1,29 +1,27 @@
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Represents a fetch session (KIP-227): the partitions that a client fetches, so that its later requests contain only changes. Partitions
-/// are read in order; those that returned records move to the end, for fairness. Only one request uses a session at a time
-/// (<see cref="IsInUse"/>).
+/// are read in order; those that returned records move to the end, for fairness. Idle partitions are not read (<see cref="IdleTargets"/>).
+/// Only one request uses a session at a time: the one that has created it, and then each for which <see cref="TryAcquire"/> succeeds.
 /// </summary>
 internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
 {
     private readonly Dictionary<FetchKey, FetchTarget> byKey = [];
-    private FetchTarget? first,
-        last;
+    private readonly Lock gate = new();
+    private int epoch = FetchEpochs.Next(FetchEpochs.Initial);
+    private bool isInUse = true,
+        isClosed;
+    private long lastPlace;
 
     /// <summary>Gets the session id, which is never 0.</summary>
     public int Id { get; } = id;
 
-    /// <summary>Gets whether the requests have topic ids (v13 and later) or names. It cannot change within a session.</summary>
-    public bool UsesTopicIds { get; } = usesTopicIds;
-
     /// <summary>Gets whether the client is a follower. Such sessions may evict those of consumers.</summary>
     public bool IsFollower { get; } = isFollower;
-
-    /// <summary>Gets or sets the epoch that the next request must have.</summary>
-    public int Epoch { get; set; } = FetchEpochs.Next(FetchEpochs.Initial);
 
     /// <summary>Gets the timestamp of the creation, for eviction.</summary>
     public long CreatedAt { get; init; }
@@ -37,69 +35,123 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
     /// <summary>Gets or sets the number of partitions for which the cache counts memory.</summary>
     public int ReservedCount { get; set; }
 
-    /// <summary>Gets the first partition in reading order. The others are linked by <see cref="FetchTarget.Next"/>.</summary>
-    public FetchTarget? First => first;
+    /// <summary>Gets all partitions, in no order.</summary>
+    public IReadOnlyCollection<FetchTarget> Targets => byKey.Values;
 
-    /// <summary>Gets the lock for <see cref="IsInUse"/> and <see cref="Epoch"/>.</summary>
-    public Lock Gate { get; } = new();
+    /// <summary>Gets the partitions that have to be read. They are in reading order after <see cref="TakeChanges"/>.</summary>
+    public ChangeList<FetchTarget> Changes { get; } = new();
 
-    /// <summary>Gets or sets whether a request uses the session. A second request at the same time is an error of the client.</summary>
-    public bool IsInUse { get; set; }
+    /// <summary>Gets or sets the circumstances in which the idle partitions were read.</summary>
+    public FetchCircumstances Circumstances { get; set; }
 
-    /// <summary>Returns a partition. Adds it at the end if it is new.</summary>
+    /// <summary>Gets or sets when the last request of a follower arrived, in milliseconds. Any thread may read it.</summary>
+    public long RequestMs
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>
+    /// Gives the session to an incremental request. Returns NONE, after which the caller must call <see cref="Release"/>, or the error of
+    /// the request. A second request at the same time is an error of the client.
+    /// </summary>
+    /// <param name="requestEpoch">The session epoch of the request.</param>
+    /// <param name="byId">Whether the request has topic ids (v13 and later) or names. It cannot change within a session.</param>
+    public ErrorCode TryAcquire(int requestEpoch, bool byId)
+    {
+        lock (gate)
+        {
+            if (isClosed)
+                return ErrorCode.FetchSessionIdNotFound;
+            if (isInUse || epoch != requestEpoch)
+                return ErrorCode.InvalidFetchSessionEpoch;
+            if (usesTopicIds != byId)
+                return ErrorCode.FetchSessionTopicIdError;
+            isInUse = true;
+            epoch = FetchEpochs.Next(epoch);
+            return ErrorCode.None;
+        }
+    }
+
+    /// <summary>Releases the session for the next request.</summary>
+    public void Release()
+    {
+        lock (gate)
+        {
+            isInUse = false;
+            if (isClosed)
+                Unsubscribe();
+        }
+    }
+
+    /// <summary>Ends the subscriptions, at once or when the current request has released the session. Called on any thread.</summary>
+    public void Close()
+    {
+        lock (gate)
+        {
+            isClosed = true;
+            if (!isInUse)
+                Unsubscribe();
+        }
+    }
+
+    /// <summary>Returns a partition that a request names, which is therefore due. Adds it at the end if it is new.</summary>
     public FetchTarget GetOrAdd(string? topic, Uuid topicId, int partition)
     {
-        var key = new FetchKey(UsesTopicIds ? null : topic, topicId, partition);
+        FetchKey key = KeyOf(topic, topicId, partition);
         if (byKey.TryGetValue(key, out FetchTarget? target))
+        {
+            Changes.MakeDue(target);
             return target;
+        }
+
         target = new FetchTarget
         {
             Topic = topic,
             TopicId = topicId,
             Partition = partition,
+            Session = this,
         };
         byKey.Add(key, target);
-        Append(target);
+        MoveToEnd(target);
+        Changes.Add(target);
         return target;
     }
 
     public void Remove(string? topic, Uuid topicId, int partition)
     {
-        if (byKey.Remove(new FetchKey(UsesTopicIds ? null : topic, topicId, partition), out FetchTarget? target))
-            Unlink(target);
+        if (byKey.Remove(KeyOf(topic, topicId, partition), out FetchTarget? target))
+            Changes.Remove(target);
     }
 
-    /// <summary>Moves a partition to the end of the reading order.</summary>
-    public void MoveToEnd(FetchTarget target)
+    /// <summary>Moves a partition to the end of the reading order, from the next <see cref="TakeChanges"/> on.</summary>
+    public void MoveToEnd(FetchTarget target) => target.Place = ++lastPlace;
+
+    /// <summary>Makes all partitions due.</summary>
+    public void MakeAllDue()
     {
-        if (target == last)
-            return;
-        Unlink(target);
-        Append(target);
+        foreach (FetchTarget target in byKey.Values)
+            Changes.MakeDue(target);
     }
 
-    private void Append(FetchTarget target)
+    /// <summary>Makes the partitions due that have changed, and brings the due ones into reading order.</summary>
+    public void TakeChanges()
     {
-        target.Previous = last;
-        target.Next = null;
-        if (last is null)
-            first = target;
-        else
-            last.Next = target;
-        last = target;
+        Changes.TakeReported();
+        List<FetchTarget> due = Changes.Due;
+        int ordered = 1;
+        while (ordered < due.Count && due[ordered - 1].Place < due[ordered].Place)
+            ordered++;
+        if (ordered < due.Count)
+            due.Sort(static (one, other) => one.Place.CompareTo(other.Place));
     }
 
-    private void Unlink(FetchTarget target)
+    private FetchKey KeyOf(string? topic, Uuid topicId, int partition) => new(usesTopicIds ? null : topic, topicId, partition);
+
+    private void Unsubscribe()
     {
-        if (target.Previous is null)
-            first = target.Next;
-        else
-            target.Previous.Next = target.Next;
-        if (target.Next is null)
-            last = target.Previous;
-        else
-            target.Next.Previous = target.Previous;
-        target.Previous = target.Next = null;
+        foreach (FetchTarget target in byKey.Values)
+            Changes.Remove(target);
     }
 }
 

@@ -22,8 +22,8 @@ internal sealed class FetchSessionCache
     /// <summary>Idle time after which the client of a session counts as gone. By default its connection is closed then.</summary>
     private static readonly TimeSpan AbandonedAge = TimeSpan.FromMinutes(10);
 
-    // A FetchTarget, and its entry in the dictionary of the session.
-    internal const int PartitionBytes = 320;
+    // A FetchTarget, and its entries in the session and in the watchers of its partition.
+    internal const int PartitionBytes = 400;
 
     private readonly IScheduler scheduler;
     private readonly MemoryShare? memory;
@@ -132,8 +132,10 @@ internal sealed class FetchSessionCache
 
     private void Drop(int id)
     {
-        if (byId.Remove(id, out FetchSession? session))
-            bytes -= (long)session.ReservedCount * PartitionBytes;
+        if (!byId.Remove(id, out FetchSession? session))
+            return;
+        bytes -= (long)session.ReservedCount * PartitionBytes;
+        session.Close();
     }
 
     private void Evict(FetchSession session)

@@ -23,23 +23,15 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
 
         if (!cache.TryGet(request.SessionId, out FetchSession? session))
             return ErrorCode.FetchSessionIdNotFound;
-        lock (session.Gate)
-        {
-            if (session.IsInUse || session.Epoch != request.SessionEpoch)
-                return ErrorCode.InvalidFetchSessionEpoch;
-            if (session.UsesTopicIds != byId)
-                return ErrorCode.FetchSessionTopicIdError;
-            session.IsInUse = true;
-            session.Epoch = FetchEpochs.Next(session.Epoch);
-        }
-
+        if (session.TryAcquire(request.SessionEpoch, byId) is not ErrorCode.None and var error)
+            return error;
         bool fits = FitsSession(request, out _);
         if (fits)
             Update(session, request);
         if (!fits || session.Count > Limits.SessionPartitions || !cache.TryGrow(session))
         {
             // Clients go on with full fetches.
-            cache.Remove(session.Id);
+            Close(session);
             return ErrorCode.FetchSessionIdNotFound;
         }
 
@@ -50,7 +42,7 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
         }
 
         // A session without partitions is closed, as in Kafka.
-        cache.Remove(session.Id);
+        Close(session);
         plan.Begin();
         return ErrorCode.None;
     }
@@ -63,13 +55,7 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
     }
 
     /// <summary>Releases the session of the plan for the next request.</summary>
-    public static void End(FetchPlan plan)
-    {
-        if (plan.Session is not { } session)
-            return;
-        lock (session.Gate)
-            session.IsInUse = false;
-    }
+    public static void End(FetchPlan plan) => plan.Session?.Release();
 
     /// <summary>Returns the replica id of the sender; -1 for a consumer. Version 15 has it in another field.</summary>
     public static int ReplicaId(FetchRequest request) => request.ReplicaId >= 0 ? request.ReplicaId : request.ReplicaState.ReplicaId;
@@ -89,20 +75,20 @@ internal sealed class FetchSessionLookup(FetchSessionCache cache)
         return size <= Limits.SessionPartitions;
     }
 
+    private void Close(FetchSession acquired)
+    {
+        cache.Remove(acquired.Id);
+        acquired.Release();
+    }
+
     private void BeginFull(FetchRequest request, bool byId, FetchPlan plan)
     {
         bool getsSession = FitsSession(request, out int size) && size > 0 && request.SessionEpoch == FetchEpochs.Initial;
         FetchSession? session = getsSession ? cache.TryCreate(byId, ReplicaId(request) >= 0, size) : null;
         if (session is null)
-        {
             plan.Begin();
-        }
         else
-        {
-            session.IsInUse = true;
             plan.Begin(session, isIncremental: false);
-        }
-
         foreach (FetchRequest.FetchTopic topic in request.Topics)
         {
             foreach (FetchRequest.FetchPartition asked in topic.Partitions)

@@ -1,5 +1,7 @@
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
+using Moldau.Replication;
 using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Handlers;
@@ -8,8 +10,10 @@ namespace Moldau.Broker.Handlers;
 /// Represents a partition of a fetch: the values from the request, the result of the last read, and, in a session, the offsets in the last
 /// response. Instances are kept with the session or reused with the request context, so that a fetch allocates nothing per partition.
 /// </summary>
-internal sealed class FetchTarget
+internal sealed class FetchTarget : Subscriber<FetchTarget>, IIdleFetch
 {
+    private long idleUntilMs;
+
     /// <summary>Gets or sets the topic name. Empty if the request has topic ids.</summary>
     public string? Topic { get; set; }
 
@@ -45,11 +49,13 @@ internal sealed class FetchTarget
     /// <summary>Gets or sets the read from the tier that the current request has begun; null if there is none.</summary>
     public TierRead? Cold { get; set; }
 
-    /// <summary>Gets or sets the previous partition in reading order. Only used in sessions.</summary>
-    internal FetchTarget? Previous { get; set; }
+    /// <summary>Gets the session; null for a fetch without one.</summary>
+    public FetchSession? Session { get; init; }
 
-    /// <summary>Gets or sets the next partition in reading order.</summary>
-    internal FetchTarget? Next { get; set; }
+    /// <summary>Gets or sets a number that rises in the reading order of the session.</summary>
+    public long Place { get; set; }
+
+    long IIdleFetch.RepeatedAtMs => IsIdle ? Session!.RequestMs : Volatile.Read(ref idleUntilMs);
 
     /// <summary>Sets the values from a request.</summary>
     public void Update(long fetchOffset, int currentLeaderEpoch, int lastFetchedEpoch, long followerLogStart, int maxBytes)
@@ -64,6 +70,10 @@ internal sealed class FetchTarget
         FollowerLogStart = followerLogStart;
         MaxBytes = maxBytes;
     }
+
+    /// <summary>Returns what the request of a follower tells the leader, whose log ended at an offset before the read.</summary>
+    public FollowerFetch AsFollowerFetch(in FetchOrigin origin, long leaderEnd) =>
+        new(new BrokerId(origin.ReplicaId), (Offset)FetchOffset, (Offset)FollowerLogStart, (Offset)leaderEnd, origin.BrokerEpoch);
 
     /// <summary>Releases the file region of the last read, if its records will not be sent.</summary>
     public void DropRecords()
@@ -87,6 +97,8 @@ internal sealed class FetchTarget
         SentHighWatermark = failed ? -1 : Result.HighWatermark;
         SentLogStart = failed ? -1 : Result.LogStart;
     }
+
+    protected internal override void OnIdleEnding() => Volatile.Write(ref idleUntilMs, Session!.RequestMs);
 }
 
 /// <summary>Represents the result of reading a partition.</summary>

@@ -70,13 +70,20 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
         }
     }
 
+    // The session reports the changes of its idle partitions. Those that it has reported before are watched like the other due ones.
     private static Waiter Watch(FetchPlan plan, in FetchOrigin origin, DelayedOperation operation)
     {
         var waiter = new Waiter { Operation = operation };
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        if (plan.Session is { } session)
         {
-            IPartition? partition = target.Result.Source;
-            (origin.Isolation == FetchIsolation.LogEnd ? partition?.Replicas.FollowerWatchers : partition?.Watchers)?.Add(waiter);
+            session.Changes.Watchers.Add(waiter);
+            session.TakeChanges();
+        }
+
+        foreach (FetchTarget target in plan.Targets)
+        {
+            if (target.Result.Source is { } partition)
+                FetchReader.WatchersOf(partition, origin.Isolation).Add(waiter);
         }
 
         return waiter;
@@ -85,7 +92,7 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
     private static bool IsReady(FetchPlan plan, FetchOrigin origin, long minBytes)
     {
         long bytes = 0;
-        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        foreach (FetchTarget target in plan.Targets)
         {
             if (target.Result.IsUrgent)
                 return true;

@@ -7,6 +7,7 @@ using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.Runtime;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -37,6 +38,9 @@ internal sealed class PartitionsPart(
     /// <summary>Gets the fetch sessions; null until the node serves requests.</summary>
     public FetchSessionCache? FetchSessions => fetchSessions;
 
+    /// <summary>Gets what decides which partitions of a fetch session are read.</summary>
+    public IdleTargets IdleTargets => field ??= new(node.Metadata, node.Scheduler.Time, MaySendConsumersAway);
+
     private long LagMs => node.Options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
 
     public override IEnumerable<ResourceUse> Resources => fetchSessions is null ? [] : [fetchSessions.Use()];
@@ -63,6 +67,7 @@ internal sealed class PartitionsPart(
                 ),
                 new FetchHandler(
                     sessions,
+                    IdleTargets,
                     new FetchReader(finder, leaderThrottle, node.Leadership),
                     new FetchResponseWriter(node.Metadata, leaderThrottle, node.Events),
                     new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
@@ -152,6 +157,19 @@ internal sealed class PartitionsPart(
         foreach (HostedPartition partition in storage.Partitions.All)
             partition.Replicas.ReviewFollowers();
         return Task.CompletedTask;
+    }
+
+    // The conditions of ReplicaUse.Poll and PollNear that concern a whole node or directory.
+    private bool MaySendConsumersAway()
+    {
+        IReadOnlyList<LogDirectory> directories = storage.Store.Directories;
+        for (int i = 0; i < directories.Count; i++)
+        {
+            if (!directories[i].IsOffline && (directories[i].IsHanging || HostedPartition.HasStalled(directories[i])))
+                return true;
+        }
+
+        return node.Peers is { HasDoubts: true };
     }
 
     private bool DemotesStalls() => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.MayDemote;
