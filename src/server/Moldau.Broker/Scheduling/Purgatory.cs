@@ -14,6 +14,9 @@ internal sealed class Purgatory(TimeProvider time) : IDisposable
     /// <summary>Gets the number of waiting requests.</summary>
     public int Count => heaps.All.Sum(static heap => heap.Count);
 
+    /// <summary>Gets the time of the deadlines' clock in milliseconds.</summary>
+    public long NowMs => time.MonotonicMs;
+
     /// <summary>Returns the number of waiting requests of a kind.</summary>
     public int CountOf(DelayedOperation operation) => heaps.All.Sum(heap => heap.CountOf(operation));
 

@@ -36,6 +36,7 @@ internal sealed class HostedSharePartition(
     private readonly WorkCounter work = new();
     private readonly long created = scheduler.Time.GetTimestamp();
     private readonly ShareTierReads tier = new(log);
+    private readonly WakeUpRelay logChanges = new(log.Watchers);
     private SharePartition? partition;
     private ShareStateLease? lease;
     private (Task<ErrorCode> Outcome, long AskedMs)? confirmation;
@@ -56,6 +57,9 @@ internal sealed class HostedSharePartition(
 
     /// <summary>Gets the fetches that wait until records become free or arrive from the tier, or for the end of the load.</summary>
     public Watchers Watchers => tier.Watchers;
+
+    /// <summary>Gets whether no member can get a record before the <see cref="Watchers"/> are woken.</summary>
+    public bool IsDrained => IsLoaded && !HasEnded && !HasRecords();
 
     /// <summary>Gets why dead letters wait; null if their last write has not failed.</summary>
     public DeadLetterFailure? DeadLetterFailure => copier?.Failure;
@@ -83,6 +87,9 @@ internal sealed class HostedSharePartition(
     private long NowMs => (long)scheduler.Time.GetElapsedTime(created).TotalMilliseconds;
 
     private ShareLimits Limits => settings.Of(key.GroupId).Limits;
+
+    /// <summary>Lets the next change of the log wake the <see cref="Watchers"/> too.</summary>
+    public void WatchLog() => logChanges.Arm(Watchers);
 
     /// <summary>Loads the state. Fetches wait until then.</summary>
     public async Task LoadAsync()
@@ -260,6 +267,7 @@ internal sealed class HostedSharePartition(
 
         _ = copier?.StopAsync();
         tier.Close();
+        logChanges.Close();
         foreach (TaskCompletionSource<ErrorCode> each in waiting)
             each.TrySetResult(ErrorCode.NotLeaderOrFollower);
         Watchers.Wake();

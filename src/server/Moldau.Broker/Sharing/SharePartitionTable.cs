@@ -84,6 +84,20 @@ internal sealed class SharePartitionTable(
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
+        // Most publications only show that the controller is alive.
+        MetadataImage before = delta.Image;
+        if (
+            !ReferenceEquals(before.Topics, image.Topics)
+            || !ReferenceEquals(before.Configs, image.Configs)
+            || delta.AclsChanged
+            || delta.ChangedBrokers().Length > 0
+        )
+            Sweep();
+    }
+
+    /// <summary>Removes the share partitions that have ended, and lets the others retry their dead letters.</summary>
+    public void Sweep()
+    {
         foreach ((SharePartitionKey key, HostedSharePartition share) in shares)
         {
             if (!share.HasEnded)

@@ -1,3 +1,5 @@
+using Moldau.Broker.Scheduling;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Sharing;
@@ -10,9 +12,14 @@ namespace Moldau.Broker.Sharing;
 internal sealed class ShareSession(string groupId, string memberId, int firstTurn)
 {
     private readonly Lock gate = new();
-    private readonly LinkedList<(Uuid TopicId, int Partition)> turns = [];
-    private readonly Dictionary<(Uuid TopicId, int Partition), LinkedListNode<(Uuid TopicId, int Partition)>> partitions = [];
-    private bool hasBegun;
+    private readonly Dictionary<(Uuid TopicId, int Partition), ShareTurn> turns = [];
+    private readonly ChangeList<ShareTurn> changes = new();
+
+    // The metadata with which all partitions were last due.
+    private (AclsImage Acls, ConfigurationsImage Configs)? walked;
+    private long nextWalkMs,
+        lastPlace;
+    private bool isClosed;
 
     public string GroupId => groupId;
 
@@ -27,16 +34,52 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
     /// <summary>Gets or sets what ends the session when its connection is closed.</summary>
     public CancellationTokenRegistration WhenClosed { get; set; }
 
-    /// <summary>Returns the partitions in the order in which a fetch reads them.</summary>
-    public IReadOnlyList<(Uuid TopicId, int Partition)> InTurn()
+    /// <summary>Gets whether the session has no partitions.</summary>
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (gate)
+                return turns.Count == 0;
+        }
+    }
+
+    /// <summary>Gets the fetches that wait until an idle partition changes.</summary>
+    public Watchers Watchers => changes.Watchers;
+
+    /// <summary>
+    /// Returns the partitions that are not idle, in the order in which a fetch reads them. All are returned after a change of ACLs or
+    /// settings, and once for each <see cref="Limits.ShareStateLease"/>: only the renewal of a lease shows that a group was reset.
+    /// </summary>
+    public ShareTurn[] InTurn(MetadataImage image, long nowMs)
     {
         lock (gate)
         {
-            for (int passed = hasBegun || turns.Count == 0 ? 0 : firstTurn % turns.Count; passed > 0; passed--)
-                MoveToEnd(turns.First!);
-            hasBegun = true;
-            return [.. turns];
+            if (walked is null)
+                Rotate();
+            if (
+                nowMs >= nextWalkMs
+                || walked is not var (acls, configs)
+                || !ReferenceEquals(acls, image.Acls)
+                || !ReferenceEquals(configs, image.Configs)
+            )
+            {
+                MakeAllDue();
+                walked = (image.Acls, image.Configs);
+                nextWalkMs = nowMs + (long)Limits.ShareStateLease.TotalMilliseconds;
+            }
+
+            changes.TakeReported();
+            changes.Due.Sort(static (one, other) => one.Place.CompareTo(other.Place));
+            return [.. changes.Due];
         }
+    }
+
+    /// <summary>Called at the end of a fetch. Makes the partitions idle that have nothing to deliver.</summary>
+    public void Settle()
+    {
+        lock (gate)
+            changes.Settle(static (turn, isOver) => turn.IsDrained && !isOver, isClosed);
     }
 
     /// <summary>
@@ -47,8 +90,8 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
     {
         lock (gate)
         {
-            if (partitions.TryGetValue((topicId, partition), out var turn))
-                MoveToEnd(turn);
+            if (turns.TryGetValue((topicId, partition), out ShareTurn? turn))
+                turn.Place = ++lastPlace;
         }
     }
 
@@ -57,10 +100,12 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
     {
         lock (gate)
         {
-            if (IsTooLarge || partitions.ContainsKey((topicId, partition)))
+            if (IsTooLarge || turns.ContainsKey((topicId, partition)))
                 return;
-            partitions.Add((topicId, partition), turns.AddLast((topicId, partition)));
-            IsTooLarge = partitions.Count > Limits.SessionPartitions;
+            var turn = new ShareTurn(topicId, partition) { Place = ++lastPlace };
+            turns.Add((topicId, partition), turn);
+            changes.Add(turn);
+            IsTooLarge = turns.Count > Limits.SessionPartitions;
         }
     }
 
@@ -68,14 +113,39 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
     {
         lock (gate)
         {
-            if (partitions.Remove((topicId, partition), out var turn))
-                turns.Remove(turn);
+            if (!turns.Remove((topicId, partition), out ShareTurn? turn))
+                return;
+            changes.Remove(turn);
+            // Requests that fetch nothing can add and remove partitions too.
+            if (changes.Due.Count > 2 * Limits.SessionPartitions)
+                changes.TakeReported();
         }
     }
 
-    private void MoveToEnd(LinkedListNode<(Uuid TopicId, int Partition)> turn)
+    /// <summary>Ends the subscriptions. A fetch that still runs reads all partitions.</summary>
+    public void Close()
     {
-        turns.Remove(turn);
-        turns.AddLast(turn);
+        lock (gate)
+        {
+            isClosed = true;
+            MakeAllDue();
+            changes.Due.ForEach(static turn => turn.Unsubscribe());
+        }
+
+        Watchers.Wake();
+    }
+
+    private void MakeAllDue()
+    {
+        foreach (ShareTurn turn in turns.Values)
+            changes.MakeDue(turn);
+    }
+
+    // Before the first fetch all partitions are due, in the order in which they were added.
+    private void Rotate()
+    {
+        changes.TakeReported();
+        foreach (ShareTurn passed in changes.Due.Take(firstTurn % Math.Max(1, turns.Count)))
+            passed.Place = ++lastPlace;
     }
 }

@@ -68,6 +68,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
             if (sessions.GetValueOrDefault((session.GroupId, session.MemberId)) != session)
                 return;
             sessions.Remove((session.GroupId, session.MemberId));
+            session.Close();
         }
 
         session.WhenClosed.Unregister();
@@ -84,7 +85,11 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
     private ShareSession? Begin(string groupId, string memberId, Action<ShareSession> change, CancellationToken closed)
     {
         if (sessions.Remove((groupId, memberId), out ShareSession? former))
+        {
             former.WhenClosed.Unregister();
+            former.Close();
+        }
+
         if (sessions.Count >= capacity)
             return null;
         // A member may begin a session for each fetch. Fibonacci hashing keeps the turns out of step with those of other members.

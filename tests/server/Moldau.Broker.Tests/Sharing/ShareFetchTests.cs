@@ -1,6 +1,7 @@
 using Moldau.Broker.Sharing;
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Broker.Tests.Node;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -217,7 +218,7 @@ public sealed class ShareFetchTests
         for (int number = 0; number < 2 * Limits.SessionPartitions; number++)
             session.Add(Uuid.Zero, number);
         session.Remove(Uuid.Zero, 0);
-        Assert.Equal((true, Limits.SessionPartitions), (session.IsTooLarge, session.InTurn().Count));
+        Assert.Equal((true, Limits.SessionPartitions), (session.IsTooLarge, session.InTurn(MetadataImage.Empty, 0).Length));
     }
 
     [Fact]

@@ -178,18 +178,20 @@ internal sealed class ShareFetchHandler(
             maxBytes = Math.Min(maxBytes, quota.LargestFetch(context));
         var demand = new ShareFetchDemand(request.MemberId!, request.MaxRecords, request.ShareAcquireMode == ExactMode, request.BatchSize);
         var order = new ShareFetchOrder(request.GroupId!, demand, Math.Min(request.MinBytes, maxBytes), maxBytes);
-        IReadOnlyList<(Uuid TopicId, int Partition)> partitions = session.InTurn();
         long deadline = purgatory.DeadlineAfter(WaitOf(request));
-        for (bool isLast = request.MaxWaitMs <= 0 || partitions.Count == 0; ; )
+        for (bool isLast = request.MaxWaitMs <= 0 || session.IsEmpty; ; )
         {
             // Added to the partitions before they are read: a change in between would not wake it.
             var waiter = new Waiter { Operation = DelayedOperation.ShareFetch };
             stops.Watchers.Add(waiter);
+            session.Watchers.Add(waiter);
             isLast |= stops.HasStopped;
+            ShareTurn[] partitions = session.InTurn(metadata.Image, purgatory.NowMs);
             List<(Uuid TopicId, int Partition, ShareRead Read)> found = await reader.ReadAsync(context, order, partitions, waiter, isLast);
             if (found.Count > 0 || isLast)
             {
                 waiter.TryEnd(false);
+                session.Settle();
                 if (found.FindIndex(static each => each.Read.Acquired.Count > 0) is >= 0 and var first)
                     session.EndTurn(found[first].TopicId, found[first].Partition);
                 // As in Kafka, only the first response of a session has partitions without records.

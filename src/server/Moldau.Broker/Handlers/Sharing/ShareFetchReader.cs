@@ -22,31 +22,35 @@ internal sealed class ShareFetchReader(SharePartitionTable shares, PartitionFind
     /// <remarks>Records on their last delivery come without those of other partitions.</remarks>
     /// <param name="context">The request.</param>
     /// <param name="order">What it asks for.</param>
-    /// <param name="topicPartitions">The partitions, in the order in which they get their turn.</param>
+    /// <param name="turns">The partitions that are not idle, in the order in which they get their turn.</param>
     /// <param name="waiter">Woken when a partition may have more.</param>
     /// <param name="isLast">Whether the request does not wait any longer.</param>
     /// <returns>Partitions with records or an error.</returns>
     public async ValueTask<List<(Uuid TopicId, int Partition, ShareRead Read)>> ReadAsync(
         RequestContext context,
         ShareFetchOrder order,
-        IReadOnlyList<(Uuid TopicId, int Partition)> topicPartitions,
+        ShareTurn[] turns,
         Waiter waiter,
         bool isLast
     )
     {
         var found = new List<(Uuid TopicId, int Partition, ShareRead Read)>();
-        var open = new List<HostedSharePartition>(topicPartitions.Count);
-        foreach ((Uuid topicId, int partition) in topicPartitions)
+        var open = new List<HostedSharePartition>(turns.Length);
+        foreach (ShareTurn turn in turns)
         {
-            ErrorCode error = Open(context, new SharePartitionKey(order.GroupId, topicId, partition), out HostedSharePartition? share);
+            turn.IsDrained = false;
+            var key = new SharePartitionKey(order.GroupId, turn.TopicId, turn.Partition);
+            ErrorCode error = Open(context, key, out HostedSharePartition? share);
             if (share is null)
             {
-                found.Add((topicId, partition, ShareRead.Failed(error)));
+                found.Add((turn.TopicId, turn.Partition, ShareRead.Failed(error)));
                 continue;
             }
 
+            turn.Observe(share.Watchers);
             share.Watchers.Add(waiter);
-            share.Log.Watchers.Add(waiter);
+            share.WatchLog();
+            turn.IsDrained = share.IsDrained;
             open.Add(share);
             // Its load may have failed before the waiter was added.
             if (share.HasEnded)
@@ -75,10 +79,12 @@ internal sealed class ShareFetchReader(SharePartitionTable shares, PartitionFind
     /// <summary>Returns the partitions that are loaded, and have neither records nor an error.</summary>
     public IEnumerable<(Uuid TopicId, int Partition, ShareRead Read)> FindEmpty(
         ShareFetchOrder order,
-        IReadOnlyList<(Uuid TopicId, int Partition)> topicPartitions,
+        ShareTurn[] turns,
         IReadOnlyList<(Uuid TopicId, int Partition, ShareRead Read)> found
     ) =>
-        from each in topicPartitions.Except(found.Select(static each => (each.TopicId, each.Partition)))
+        from each in turns
+            .Select(static turn => (turn.TopicId, turn.Partition))
+            .Except(found.Select(static each => (each.TopicId, each.Partition)))
         where shares.Find(new SharePartitionKey(order.GroupId, each.TopicId, each.Partition)) is { IsLoaded: true }
         select (each.TopicId, each.Partition, ShareRead.Nothing);
 

@@ -76,7 +76,11 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
         return Task.CompletedTask;
     }
 
-    public override void Sweep() => statistics.Sweep(shares?.ServedGroups() ?? []);
+    public override void Sweep()
+    {
+        shares?.Sweep();
+        statistics.Sweep(shares?.ServedGroups() ?? []);
+    }
 
     public override async Task StopAsync(bool clean)
     {
