@@ -14,7 +14,7 @@ public readonly record struct FollowerFetch(BrokerId Follower, Offset Offset, Of
 /// <param name="Error">NONE, or the error with which the fetch is refused.</param>
 /// <param name="HasAdvanced">Whether the high watermark has advanced.</param>
 /// <param name="HasNewLogStart">Whether the start of the follower's log has changed.</param>
-/// <param name="HasEndedIdle">Whether the fetch has replaced one that a session repeats, so that the session has to record it again.</param>
+/// <param name="HasEndedIdle">Whether the fetch has replaced one that a session repeats, so that the session must read again.</param>
 /// <param name="Change">The change of the ISR to request; null if there is none.</param>
 public readonly record struct FollowerFetchResult(
     ErrorCode Error,

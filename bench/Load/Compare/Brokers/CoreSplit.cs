@@ -31,7 +31,7 @@ internal sealed class CoreSplit : IAsyncDisposable
         return split;
     }
 
-    /// <summary>Returns a program that runs on the brokers' core from its start, so that its runtime sizes its threads for one core.</summary>
+    /// <summary>Returns a program that runs on the brokers' core from its start, so that its runtime sees one core.</summary>
     public NodeProgram Pin(NodeProgram program) => new PinnedProgram(program, brokers);
 
     public async ValueTask DisposeAsync() => await ConfineAsync(all);

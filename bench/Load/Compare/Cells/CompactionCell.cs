@@ -11,7 +11,7 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class CompactionCell(string name, int recordBytes, CompressionType codec)
     : ServedCell(
         name,
-        $"compaction of JSON records of {recordBytes} B ({codec.ToString().ToLowerInvariant()}), {RecordsPerKey} for each key in random order",
+        $"compaction of JSON records of {recordBytes} B ({codec.ToString().ToLowerInvariant()}), {RecordsPerKey} for each key",
         FlushTier.Defaults,
         [new("records/s"), new("CPU-µs per record")]
     )

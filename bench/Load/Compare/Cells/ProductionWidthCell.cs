@@ -8,7 +8,7 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class ProductionWidthCell(string name)
     : ServedCell(
         name,
-        $"Java clients, 3,000 partitions of which every {BusyEvery}th is busy, {Rate} JSON records/s of 500 B with lz4, {Groups} consumer groups",
+        $"Java clients, 3,000 partitions, every {BusyEvery}th busy, {Rate} JSON records/s of 500 B with lz4, {Groups} consumer groups",
         FlushTier.Defaults,
         [new("CPU-µs per record"), new("end-to-end p50 ms"), new("end-to-end p99 ms")]
     )

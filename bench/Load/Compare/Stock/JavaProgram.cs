@@ -44,7 +44,7 @@ internal sealed class JavaProgram
     }
 
     /// <summary>Carries out a command of the program, and returns its numbers.</summary>
-    /// <exception cref="ReplayException">A client has failed or is stuck. The next call of <see cref="Of"/> starts another virtual machine.</exception>
+    /// <exception cref="ReplayException">A client has failed or is stuck. The virtual machine was killed.</exception>
     public async Task<double[]> AskAsync(string command)
     {
         await process.StandardInput.WriteLineAsync(command);

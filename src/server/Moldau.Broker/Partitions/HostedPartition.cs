@@ -141,7 +141,7 @@ internal sealed class HostedPartition : IPartition
         }
     }
 
-    /// <summary>Returns whether the flushes of a directory have made no progress for long enough that the controller may demote it.</summary>
+    /// <summary>Returns whether the flushes of a directory have stalled for long enough that the controller may demote it.</summary>
     public static bool HasStalled(LogDirectory directory) => directory.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs;
 
     // The detectors' facts. Only those that the use depends on are read, because Produce and Fetch ask for each partition.

@@ -34,8 +34,8 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
     }
 
     /// <summary>
-    /// Gets the fetches and sessions of followers, which wait until the log grows, or its start, the leader, the ISR or the state of the log
-    /// changes. A new high watermark does not wake them. On a follower, its own fetcher waits here.
+    /// Gets the fetches and sessions of followers, which wait until the log grows, or its start, the leader, the ISR or the state of the
+    /// log changes. A new high watermark does not wake them. On a follower, its own fetcher waits here.
     /// </summary>
     public Watchers FollowerWatchers { get; } = new();
 

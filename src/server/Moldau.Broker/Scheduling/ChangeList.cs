@@ -14,7 +14,7 @@ internal sealed class ChangeList<T>
     private T? lastReported;
     private bool hasRemoved;
 
-    /// <summary>Gets the subscribers that are not idle. The owner may reorder them. Removed ones stay until <see cref="TakeReported"/>.</summary>
+    /// <summary>Gets the subscribers that are not idle, in the owner's order. Removed ones stay until <see cref="TakeReported"/>.</summary>
     public List<T> Due { get; } = [];
 
     /// <summary>Gets the number of idle subscribers.</summary>
@@ -69,7 +69,7 @@ internal sealed class ChangeList<T>
         }
     }
 
-    /// <summary>Makes the due subscribers idle that have nothing to do, unless their partitions have changed since they were read.</summary>
+    /// <summary>Makes the due subscribers idle that have nothing to do, unless their partitions have changed since the read.</summary>
     /// <param name="hasNothingToDo">Returns whether only a change that wakes the observed watchers can give the subscriber work.</param>
     /// <param name="state">The argument of that function, so that it needs no closure.</param>
     public void Settle<TState>(Func<T, TState, bool> hasNothingToDo, TState state)

@@ -34,7 +34,7 @@ internal abstract class Subscriber<T> : IWatcher
 
     bool IWatcher.IsDone => List is null;
 
-    /// <summary>Called before the partition is read. The subscriber can become idle only if the watchers are not woken from now on.</summary>
+    /// <summary>Called before the partition is read. Any later wake-up of the watchers keeps the subscriber due.</summary>
     public void Observe(Watchers watchers)
     {
         observed = watchers;

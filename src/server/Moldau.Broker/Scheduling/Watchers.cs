@@ -17,7 +17,7 @@ internal sealed class Watchers
     private int pruneAt = WatchersBeforePrune;
     private int wakeUps;
 
-    /// <summary>Gets the number of wake-ups so far, which wraps around. A reader that finds the same number again has missed no change.</summary>
+    /// <summary>Gets the number of wake-ups so far, which wraps around. While it stays the same, nothing has changed.</summary>
     public int WakeUps => Volatile.Read(ref wakeUps);
 
     /// <summary>Adds a watcher, which is removed by the next wake-up.</summary>
@@ -42,7 +42,7 @@ internal sealed class Watchers
     /// <summary>Wakes all watchers.</summary>
     public void Wake()
     {
-        // The caller has just changed the partition. With this barrier a watcher that is being added either sees the change, or is seen here.
+        // The caller has just changed the partition. With this barrier a new watcher either sees the change, or is seen here.
         Interlocked.Increment(ref wakeUps);
         if (Volatile.Read(ref waiting) is null)
             return;

@@ -60,7 +60,7 @@ internal sealed class KeyOffsets
     /// <summary>Returns the hash that represents a key.</summary>
     public UInt128 HashOf(ReadOnlySpan<byte> key) => hash.Of(key);
 
-    /// <summary>Loads the first two slots of a key into the processor's cache. In a large map, waiting for them is most of a look-up.</summary>
+    /// <summary>Loads the first two slots of a key into the processor's cache. That takes most of the time of a look-up.</summary>
     public void Preload(UInt128 key)
     {
         (ulong low, ulong high) = Halves(key);

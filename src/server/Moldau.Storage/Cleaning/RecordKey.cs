@@ -12,7 +12,7 @@ internal readonly record struct RecordKey(long Offset, UInt128? Hash, bool HasVa
     /// <summary>How many records are looked up together: enough to keep the processor's loads busy, and few enough for the stack.</summary>
     public const int GroupSize = 32;
 
-    /// <summary>Reads the next records of a batch, and prepares their look-up. Returns fewer than there is room for at the batch's end.</summary>
+    /// <summary>Reads the next records of a batch, and prepares their look-up. Only the last group is short.</summary>
     public static Span<RecordKey> ReadGroup(ref RecordReader records, KeyOffsets map, Span<RecordKey> room)
     {
         int count = 0;

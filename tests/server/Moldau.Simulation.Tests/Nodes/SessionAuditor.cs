@@ -33,7 +33,7 @@ internal sealed class SessionAuditor
     public static void Attach(SimulatedWorld world, string host, BrokerNode node) =>
         node.Part<PartitionsPart>().IdleTargets.Collected += new SessionAuditor(world, host, node).Check;
 
-    /// <summary>Checks that the fetchers of a broker have told their leaders where the logs of their idle partitions begin and end.</summary>
+    /// <summary>Checks that the fetchers of a broker have told their leaders the positions of their idle partitions.</summary>
     public static void CheckFetchers(string host, BrokerNode node)
     {
         foreach (FollowedPartition followed in node.Part<ReplicationPart>().Fetchers.Followed)

@@ -166,7 +166,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             read.Release();
         else
             Complete(target, origin, begun, read);
-        // The second admission has observed the partition anew, but has not repeated the read.
+        // The second admission has observed the partition again, but has not repeated the read.
         target.Invalidate();
     }
 
@@ -290,7 +290,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             _ => partition.LogEndOffset,
         };
 
-    /// <summary>Returns the watchers that are woken when the end of the readable records, or anything else in the result, changes.</summary>
+    /// <summary>Returns the watchers that are woken when anything in the result of a read changes.</summary>
     public static Watchers WatchersOf(IPartition partition, FetchIsolation isolation) =>
         isolation == FetchIsolation.LogEnd ? partition.Replicas.FollowerWatchers : partition.Watchers;
 

@@ -18,7 +18,7 @@ namespace Moldau.Broker.Handlers;
 /// </param>
 internal sealed class IdleTargets(MetadataCache metadata, TimeProvider time, Func<bool>? maySendAway = null)
 {
-    /// <summary>Raised before a request reads the due partitions of its session. A read of the others would add nothing to the response.</summary>
+    /// <summary>Raised before a request reads the due partitions of its session. The others have nothing to tell.</summary>
     public event Action<FetchSession, FetchOrigin>? Collected;
 
     /// <summary>Makes all partitions of the plan's session due that may have something new. Called before each read of the plan.</summary>
