@@ -106,7 +106,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
         long now = directory.UptimeMs,
             begun = now,
             callBegun = store.FileCalls.OldestSinceMs(path => path == directory.Path || directory.Contains(path), now);
-        TimeSpan flush = directory.JournalRounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
+        TimeSpan flush = directory.Journal.Rounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
             foreach (long creation in creations)

@@ -156,7 +156,9 @@ internal sealed class GroupCommit(LogDirectory directory)
             using (LoopQueue.Gather())
                 directory.Listener.Flushed(log.Owner);
         }
-        else if (log.Log.Mark.State != MarkState.Created || !directory.JournalRounds.TryRequest(log.Log))
+        else if (log.Log.Mark.State == MarkState.Created)
+            directory.Journal.Request(log.Log);
+        else
             Request(log, FlushScope.All);
     }
 

@@ -45,7 +45,6 @@ public sealed class LogDirectory
         Io = new IoScheduler(this);
         Commits = new GroupCommit(this);
         Journal = new Journal(this, store.Options);
-        JournalRounds = new JournalRounds(this, store.Options);
         EarlyFlushes = new EarlyFlushes(store, this);
         Checkpoints = new OffsetCheckpoints(store, this);
         Housekeeping = new Housekeeping(store, this);
@@ -178,8 +177,6 @@ public sealed class LogDirectory
     internal EarlyFlushes EarlyFlushes { get; }
 
     internal Journal Journal { get; }
-
-    internal JournalRounds JournalRounds { get; }
 
     /// <summary>Gets the free space of the volume.</summary>
     internal VolumeSpace Space { get; }

@@ -18,9 +18,7 @@ internal static class StoreClosing
             _ = directory.Watch.StopAsync();
         foreach (LogDirectory directory in store.AllDirectories)
         {
-            await directory.JournalRounds.CloseAsync();
-            await directory.Journal.Growth.StopAsync();
-            await directory.Journal.Release.StopAsync();
+            await directory.Journal.StopAsync();
             await directory.Commits.CloseAsync();
             directory.Io.Backlog.SetStuck(true);
         }
@@ -33,7 +31,7 @@ internal static class StoreClosing
         {
             directory.Journal.Close();
             if (clean && !directory.IsOffline)
-                await directory.RunBlocking(() => directory.RunOrFail(() => Mark(store, directory, logs, brokerEpoch)));
+                await directory.RunBlocking(() => directory.RunOrFail(() => Mark(store, directory, brokerEpoch)));
             directory.FolderLock?.Dispose();
         }
     }
@@ -74,12 +72,10 @@ internal static class StoreClosing
         }
     }
 
-    private static void Mark(LogStore store, LogDirectory directory, PartitionLog[] logs, long brokerEpoch)
+    private static void Mark(LogStore store, LogDirectory directory, long brokerEpoch)
     {
         directory.FlushNames();
-        directory.Journal.Delete();
-        foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
-            log.State.Mark.Delete(log.State);
+        directory.Journal.Delete([.. store.LogsWhere(log => log.Directory == directory).Select(static log => log.State)]);
         directory.Checkpoints.WriteAll();
         // With the marker, the next program would not recover an untouched log that was not closed cleanly.
         if (store.Untouched.Values.All(log => log.Directory != directory || log.Checkpoints.Clean))

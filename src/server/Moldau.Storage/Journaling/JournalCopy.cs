@@ -23,6 +23,10 @@ internal readonly record struct JournalCopy(
     EpochStart[]? Epochs
 )
 {
+    /// <summary>Initializes the copy of a log from a mark to its end. Called with its lock held.</summary>
+    public JournalCopy(LogState log, LogMark from, bool hasEpochs)
+        : this(log, log.Mark.Incarnation, log.Segments, from, log.End, hasEpochs ? log.Epochs.Entries : null) { }
+
     /// <summary>Gets whether the log lacks nothing.</summary>
     public bool IsEmpty => From == To && Epochs is null;
 

@@ -8,47 +8,50 @@ namespace Moldau.Storage.Journaling;
 /// Writes the zeros of a ring in the background: it adds files before the free ones run out, and erases the records in those that stay
 /// unused.
 /// </summary>
-internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : BackgroundLoop(directory.Scheduler, "journal-growth")
+internal sealed class JournalGrowth(LogDirectory directory, JournalState state, RingWriter ring, long configuredBytes)
+    : BackgroundLoop(directory.Scheduler, "journal-growth")
 {
     // Its own thread, so that it does not wait behind a release.
     private readonly string thread = $"growth of the journal in {directory.Path}";
     private long refusedUntilMs = long.MinValue;
+    private volatile bool isCreationDue;
 
     /// <summary>Gets whether the ring is going to get another file if it needs one.</summary>
-    public bool CanGrow =>
-        !IsStopped
-        && directory.UptimeMs >= Volatile.Read(ref refusedUntilMs)
-        && (!ring.Exists || NextBytes > 0)
-        && directory.Space.HasAmpleRoomFor(ring.Exists ? NextBytes : 0);
-
-    /// <summary>Gets whether the ring needs another file, and can get it.</summary>
-    /// <remarks>The room for the frames that arrive during a release is made before it, while the volume has bandwidth to spare.</remarks>
-    public bool IsGrowthDue => ring.Exists && ring.FreeBytes <= ring.FreshBytes / 2 && CanGrow;
-
-    private int NextBytes
+    public bool CanGrow
     {
         get
         {
-            long total = ring.Files.Sum(static file => (long)file.Size),
-                wanted = Math.Min(Math.Clamp(total, Limits.JournalFileBytesMin, Limits.JournalFileBytesMax), ring.Capacity / 8);
-            return total + wanted > ring.Capacity ? 0 : (int)wanted & -Limits.BlockBytes;
+            if (IsStopped || directory.UptimeMs < Volatile.Read(ref refusedUntilMs))
+                return false;
+            if (!state.HasRing)
+                return directory.Space.HasAmpleRoom;
+            int bytes = directory.Journal.Usage.NextFileBytes;
+            return bytes > 0 && directory.Space.HasAmpleRoomFor(bytes);
         }
     }
 
+    // The room for the frames that arrive during a release is made before it, while the volume has bandwidth to spare.
+    private bool IsGrowthDue => directory.Journal.Usage is { Exists: true } usage && usage.FreeBytes <= usage.FreshBytes / 2 && CanGrow;
+
     private int PieceBytes => directory.Io.ShareOf(IoClass.Release).Bytes;
 
-    /// <summary>Gets or sets whether a log waits for the first files.</summary>
-    public bool IsCreationDue
+    /// <summary>Called after each round. Begins to create the ring, or to add a file, if that is due.</summary>
+    public void WakeIfDue()
     {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        if (!state.HasRing && directory.Journal.IsUsable)
+            isCreationDue = true;
+        if (isCreationDue || IsGrowthDue)
+            Wake();
     }
 
     /// <summary>Erases what earlier generations have left in a file, if some of it was written before a time.</summary>
     public async Task EraseAsync(JournalFile file, long beforeMs, Func<bool> goesOn)
     {
-        for (bool isLeft = file.HasStaleRecords(beforeMs); isLeft && !directory.IsOffline && goesOn(); directory.Io.Progressed())
-            await RunBlocking(() => isLeft = file.Erase(PieceBytes));
+        bool isLeft;
+        lock (state.Gate)
+            isLeft = state.Ring[file].HasStaleRecords(beforeMs);
+        for (; isLeft && !directory.IsOffline && goesOn(); directory.Io.Progressed())
+            await RunBlocking(() => isLeft = ring.Erase(file, PieceBytes));
     }
 
     // The only place that handles a failure. After a shortage the ring keeps its size for a while, and without one logs are flushed in place.
@@ -56,12 +59,12 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : 
     {
         try
         {
-            if (IsCreationDue && !ring.Exists && CanGrow)
+            if (isCreationDue && !state.HasRing && CanGrow)
                 await CreateAsync();
             while (IsGrowthDue && !directory.IsOffline)
                 await AddAsync();
             foreach (JournalFile file in ring.Files)
-                await EraseAsync(file, directory.UptimeMs - Limits.JournalEraseMs, () => !IsStopped && file.UsedBytes == 0);
+                await EraseAsync(file, directory.UptimeMs - Limits.JournalEraseMs, () => !IsStopped && IsUnused(file));
         }
         catch (IOException failure)
         {
@@ -69,44 +72,60 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : 
             directory.FailUnlessShortage(failure);
         }
 
-        IsCreationDue = false;
-        directory.JournalRounds.Resume();
+        isCreationDue = false;
+        directory.Journal.Rounds.Resume();
         return NextTurn.WhenWoken;
     }
 
-    // An earlier attempt may have left files.
+    private bool IsUnused(JournalFile file)
+    {
+        lock (state.Gate)
+            return state.Ring[file].UsedBytes == 0;
+    }
+
     private async Task CreateAsync()
     {
-        await RunBlocking(ring.Delete);
-        while (ring.Files.Length < Limits.JournalFilesMin && !IsStopped)
+        await RunBlocking(Prepare);
+        while (directory.Journal.Usage.Files < Limits.JournalFilesMin && !IsStopped)
             await AddAsync();
+    }
+
+    private void Prepare()
+    {
+        // An earlier attempt may have left files.
+        ring.Delete();
+        long capacity = Math.Max(Limits.JournalBytesMin, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare));
+        lock (state.Gate)
+            state.Ring.Capacity = capacity;
     }
 
     private async Task AddAsync()
     {
-        string path = JournalNames.PathOf(directory.Path, ring.Files.Length);
-        int bytes = 0;
+        RingUsage usage = directory.Journal.Usage;
+        string path = JournalNames.PathOf(directory.Path, usage.Files);
+        int bytes = usage.NextFileBytes;
         IFile? zeros = null;
         try
         {
-            await RunBlocking(() =>
-            {
-                bytes = NextBytes;
-                directory.Files.Open(path, FileOpen.CreateEmpty).Dispose();
-                zeros = directory.Files.OpenDirect(path, writesThrough: false);
-            });
+            await RunBlocking(() => zeros = Begin(path));
             for (int at = 0; at < bytes && !IsStopped; directory.Io.Progressed())
                 await RunBlocking(() => at += Write(zeros!, at, Math.Min(PieceBytes, bytes - at)));
             if (!IsStopped)
-                await RunBlocking(() => Complete(zeros!, path, bytes));
+                await RunBlocking(() => Complete(zeros!, path, usage.Files, bytes));
         }
         finally
         {
             zeros?.Dispose();
         }
 
-        if (ring.Exists)
-            directory.JournalRounds.Resume();
+        if (state.HasRing)
+            directory.Journal.Rounds.Resume();
+    }
+
+    private IFile Begin(string path)
+    {
+        directory.Files.Open(path, FileOpen.CreateEmpty).Dispose();
+        return directory.Files.OpenDirect(path, writesThrough: false);
     }
 
     private int Write(IFile file, int position, int bytesMax)
@@ -117,11 +136,11 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalRing ring) : 
         return zeros.Length;
     }
 
-    private void Complete(IFile zeros, string path, int bytes)
+    private void Complete(IFile zeros, string path, int number, int bytes)
     {
         zeros.Flush();
         directory.Files.FlushDirectory(directory.Path);
-        ring.Add(new JournalFile(directory.Files.OpenDirect(path, writesThrough: true), path, bytes));
+        ring.Add(new JournalFile(directory.Files.OpenDirect(path, writesThrough: true), path, number), bytes);
     }
 
     private Task RunBlocking(Action work) => directory.Scheduler.RunBlockingOn(thread, work);

@@ -10,7 +10,7 @@ namespace Moldau.Storage.Journaling;
 /// Represents the empty file in the folder of a log without which the journal is not replayed into that log. Its name has the id of the
 /// journal and the incarnation of the log, and only entries with both are replayed. The name ends like that of an unfinished cleaning, so
 /// that Apache Kafka and every version of Moldau delete it before they change the log. The mark therefore also proves that nobody has opened
-/// the log since the journal was written.
+/// the log since the journal was written. It belongs to its log, and changes with <see cref="LogState.Gate"/> held.
 /// </summary>
 internal sealed class JournalMark
 {
@@ -23,24 +23,14 @@ internal sealed class JournalMark
     private string? leftover;
     private MarkState state;
 
+    // Whether the journal may have an entry for the incarnation.
+    private bool isUsed;
+
     /// <summary>Gets whether the file exists.</summary>
     public MarkState State => state;
 
-    /// <summary>Gets the incarnation in the name of the file. Changed with <see cref="LogState.Gate"/> held.</summary>
+    /// <summary>Gets the incarnation in the name of the file.</summary>
     public LogIncarnation Incarnation { get; private set; }
-
-    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Set only while the log can get entries.</summary>
-    public bool IsUsed { get; set; }
-
-    /// <summary>Gets or sets the generation of the file with the log's last entry. Guarded by a lock of the <see cref="Journal"/>.</summary>
-    public long Generation { get; set; }
-
-    /// <summary>Gets or sets the last entry with the epochs of the incarnation; null if it has had none.</summary>
-    public JournaledEpochs? Epochs
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
 
     /// <summary>Returns whether a file is a mark.</summary>
     public static bool HasName(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
@@ -76,6 +66,14 @@ internal sealed class JournalMark
     {
         if (state == MarkState.None)
             Interlocked.CompareExchange(ref state, MarkState.Wanted, MarkState.None);
+    }
+
+    /// <summary>Records that the incarnation is about to get an entry.</summary>
+    public void Use(LogState log)
+    {
+        Invariant.That(state == MarkState.Created);
+        isUsed = log.Owned(true);
+        log.Touched = true;
     }
 
     /// <summary>Creates the mark if the log is waiting for it. The next flush in place makes it durable. Blocking.</summary>
@@ -126,12 +124,9 @@ internal sealed class JournalMark
     public void Renew(LogState log)
     {
         lock (log.Gate)
-            DeleteLeftover(log);
-        if (!IsUsed)
-            return;
-        lock (log.Gate)
         {
-            if (log.Closed)
+            DeleteLeftover(log);
+            if (!isUsed || log.Closed)
                 return;
             LogIncarnation next = log.Directory.Journal.NextIncarnation(log);
             try
@@ -148,7 +143,8 @@ internal sealed class JournalMark
         }
 
         LogFlush.Run(log, FlushScope.All);
-        IsUsed = false;
+        lock (log.Gate)
+            isUsed = false;
     }
 
     /// <summary>Deletes the mark of a closed log, after the journal is gone. Blocking.</summary>

@@ -8,7 +8,8 @@ namespace Moldau.Storage.Journaling;
 /// Flushes the logs of the ring in place, and then frees its full files. No append waits for this, so it begins with the share of background
 /// work, which grows with its <see cref="Urgency"/>. Thread-safe.
 /// </summary>
-internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) : BackgroundLoop(directory.Scheduler, "journal-release")
+internal sealed class JournalRelease(LogDirectory directory, JournalState state, RingWriter ring)
+    : BackgroundLoop(directory.Scheduler, "journal-release")
 {
     /// <summary>The <see cref="Urgency"/> from which other background work gets its minimum.</summary>
     public const double Behind = 0.5;
@@ -16,49 +17,33 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) :
     // The part of a release that is done when the pages of its logs are written.
     private const double WrittenShare = 0.8;
 
-    private (JournalFile[] Files, LogState[] Logs) due;
-    private volatile bool isRunning;
-    private double done;
-    private long beganMs;
-
-    /// <summary>Gets whether a release is in progress.</summary>
-    public bool IsRunning => isRunning;
-
-    /// <summary>Gets the room for the records of clients between the beginnings of two releases: half of what is not reserved.</summary>
-    public long RoomBytes => ring.Capacity * 7 / 16;
-
-    /// <summary>Gets the part of that room which they may use now. It grows with the release, so that they never wait for all of it.</summary>
-    public long ClientRoomBytes => isRunning ? (long)(RoomBytes * (1 + Volatile.Read(ref done)) / 2) : RoomBytes;
-
     /// <summary>Gets whether new frames have used half of their room, and the release has not ended.</summary>
-    public bool IsBehind => isRunning && ring.FreshBytes >= Behind * RoomBytes;
+    public bool IsBehind => directory.Journal.Usage is { Release: not null } usage && usage.FreshBytes >= Behind * usage.RoomBytes;
 
     /// <summary>
     /// Gets the part of their room that new frames have used; 1 if they wait for room, or if records would stay in the ring for too long.
     /// </summary>
     public double Urgency =>
-        !isRunning ? 0
-        : directory.JournalRounds.IsHeld || directory.UptimeMs - Volatile.Read(ref beganMs) >= Limits.JournalReleaseMsMax / 2 ? 1
-        : Math.Min(1, (double)ring.FreshBytes / RoomBytes);
+        directory.Journal.Usage switch
+        {
+            { Release: null } => 0,
+            { Release.AgeMs: >= Limits.JournalReleaseMsMax / 2 } => 1,
+            _ when directory.Journal.Rounds.IsHeld => 1,
+            var usage => Math.Min(1, (double)usage.FreshBytes / usage.RoomBytes),
+        };
 
     private bool GoesOn => !IsStopped && !directory.IsOffline;
 
     private IoShare Share => directory.Io.ShareOf(IoClass.Release);
 
-    /// <summary>Begins to release files, in which only these logs have entries. The previous release has ended.</summary>
-    public void Start(JournalFile[] files, LogState[] logs)
-    {
-        (due, done, beganMs) = ((files, logs), 0, directory.UptimeMs);
-        isRunning = true;
-        Wake();
-    }
-
     // Each commit of the file system writes the inodes of all logs that have got records since the last one. So the pages of all logs are
     // written before the first flush, and the flushes leave out later records. The whole release then needs only a few commits.
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        (JournalFile[] files, LogState[] logs) = due;
-        due = default;
+        RunningRelease release;
+        lock (state.Gate)
+            release = state.Release!;
+        LogState[] logs = release.Logs;
         Dictionary<LogState, LogPrefix> prefixes = [];
         await RunBlocking(() => prefixes = logs.ToDictionary(static log => log, LogPrefix.Of));
         await InGroupsAsync(
@@ -79,21 +64,19 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) :
         // A deleted log is not flushed, and must then stay deleted.
         if (Array.Exists(logs, static log => log.Closed))
             await RepeatAsync(() => RunBlocking(() => directory.Files.FlushDirectory(directory.Path)));
-        foreach (JournalFile file in files)
+        foreach (JournalFile file in release.Files)
             await RepeatAsync(() =>
                 directory.Journal.Growth.EraseAsync(file, directory.UptimeMs - Limits.JournalReleaseMsMax, () => GoesOn)
             );
         await RepeatAsync(() => RunBlocking(End));
-        directory.JournalRounds.Resume();
+        directory.Journal.Rounds.Resume();
         return NextTurn.WhenWoken;
     }
 
     private void End()
     {
         ring.EndRelease();
-        directory.Journal.Released();
         directory.Io.Progressed();
-        isRunning = false;
     }
 
     // Passes as many logs at a time as the share allows, and gives room in proportion.
@@ -107,8 +90,9 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) :
             while (end < Math.Min(logs.Length, next + share.Flushes) && (bytes += bytesOf(logs[end])) <= share.Bytes)
                 end++;
             await run(logs[next..end]);
-            Volatile.Write(ref done, from + (to - from) * end / logs.Length);
-            directory.JournalRounds.Resume();
+            lock (state.Gate)
+                state.ReleaseProgressed(from + (to - from) * end / logs.Length);
+            directory.Journal.Rounds.Resume();
         }
     }
 
@@ -138,7 +122,7 @@ internal sealed class JournalRelease(LogDirectory directory, JournalRing ring) :
             catch (IOException)
             {
                 // On a volume that has filled up, the logs that wait for the ring are flushed in place.
-                directory.JournalRounds.Resume();
+                directory.Journal.Rounds.Resume();
                 await directory.PauseAfterShortageAsync(Stopping);
             }
         }

@@ -1,206 +1,183 @@
-using Moldau.Runtime.Files;
-using Moldau.Storage.Checkpoints;
+using Moldau.Protocol;
 
 namespace Moldau.Storage.Journaling;
 
 /// <summary>
 /// Represents the files of a journal as a queue: full ones, the current one, and free ones. Their generations are consecutive in that
-/// order. Thread-safe. The <see cref="Journal"/> serialises frames and the beginning of releases.
+/// order. Part of the <see cref="JournalState"/>; <see cref="RingWriter"/> makes the files follow it.
 /// </summary>
-internal sealed class JournalRing(LogDirectory directory, long configuredBytes)
+internal sealed class JournalRing
 {
-    // Never held while the disk is used.
-    private readonly Lock gate = new();
+    private readonly List<RingFile> files = [],
+        full = [];
 
-    // Held while headers are written, which happens in the order of their generations.
-    private readonly Lock headersGate = new();
-    private readonly Queue<JournalFile> free = new(),
+    // Files that were added or released are unlabelled until their headers have the next generations.
+    private readonly Queue<RingFile> free = new(),
         unlabelled = new();
-    private readonly List<JournalFile> full = [];
-    private volatile JournalFile[] files = [];
-    private volatile JournalFile? current;
-    private Memory<byte> header;
-    private long id,
-        generations,
+    private volatile RingFile? current;
+    private long generations,
         frames,
-        capacity,
+        totalBytes,
         fullBytes,
-        freeBytes,
-        firstLive;
-    private int releasing,
-        labelled;
+        freeBytes;
 
-    /// <summary>Gets the id of the journal.</summary>
-    public long Id
-    {
-        get
-        {
-            lock (gate)
-                return id != 0 ? id : id = JournalMark.IdMin + (long)(directory.Unique() % (JournalMark.IdMin - 1));
-        }
-    }
-
-    /// <summary>Gets whether the directory may have a ring.</summary>
-    public bool IsConfigured => configuredBytes > 0;
+    // The first files of the full ones that a release is going to free.
+    private int releasing;
+    private bool isWriting;
 
     /// <summary>Gets whether the ring takes frames.</summary>
     public bool Exists => current is not null;
 
-    /// <summary>Gets the size up to which the ring grows. Blocking the first time.</summary>
-    public long Capacity =>
-        capacity > 0
-            ? capacity
-            : capacity = Math.Max(Limits.JournalBytesMin, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare));
+    /// <summary>Gets or sets the size up to which the ring grows; 0 until it is created.</summary>
+    public long Capacity { get; set; }
 
-    /// <summary>Gets the files in the order of their numbers. The array is never modified.</summary>
-    public JournalFile[] Files => files;
+    /// <summary>Gets the files in the order of their numbers.</summary>
+    public IReadOnlyList<RingFile> Files => files;
 
-    /// <summary>Gets the room that is used, and that no release is about to free.</summary>
-    public long FreshBytes => FullBytes + (current?.UsedBytes ?? 0);
-
-    /// <summary>Gets the part of <see cref="FreshBytes"/> in full files.</summary>
-    public long FullBytes => Volatile.Read(ref fullBytes);
+    /// <summary>Gets the number of files whose first header is durable and counted. They are the first of <see cref="Files"/>.</summary>
+    public int Counted { get; private set; }
 
     /// <summary>Gets the oldest generation whose frames are not void.</summary>
-    public long FirstLive => Volatile.Read(ref firstLive);
+    public long FirstLive => generations - Counted;
 
     /// <summary>Gets the generation of the current file.</summary>
-    public long Generation => current?.Generation!.Value.Number ?? FirstLive;
+    public long Generation => current?.Generation ?? FirstLive;
 
-    /// <summary>Gets the size of the free files.</summary>
-    public long FreeBytes => Volatile.Read(ref freeBytes);
+    /// <summary>Gets whether a file has frames, also void ones.</summary>
+    public bool HasRecords => files.Exists(static each => each.HasRecords);
 
-    /// <summary>Gets when the oldest frame of <see cref="FreshBytes"/> was written; null if there is none.</summary>
-    public long? FreshSinceMs
-    {
-        get
+    /// <summary>Gets the next file whose header has to be written, with its new generation; null if there is none.</summary>
+    public (JournalFile File, long Generation)? NextLabel => unlabelled.TryPeek(out RingFile? next) ? (next.File, generations) : null;
+
+    /// <summary>Gets what a file holds.</summary>
+    public RingFile this[JournalFile file] => files[file.Number];
+
+    /// <summary>Returns how far the files are used.</summary>
+    public RingUsage UsageAt(long nowMs) =>
+        new()
         {
-            lock (gate)
-                return full.Count > releasing ? full[releasing].BegunMs
-                    : current is { UsedBytes: > 0 } file ? file.BegunMs
-                    : null;
-        }
+            Exists = Exists,
+            Capacity = Capacity,
+            Files = files.Count,
+            TotalBytes = totalBytes,
+            FreeBytes = freeBytes,
+            FreshBytes = fullBytes + (current?.UsedBytes ?? 0),
+            FullBytes = fullBytes,
+            FreshAgeMs = nowMs - OldestFresh?.BegunMs,
+            FrameBytes = Math.Max(current?.RoomBytes ?? 0, free.TryPeek(out RingFile? next) ? next.RoomBytes : 0),
+        };
+
+    /// <summary>Adds a file whose zeros and name are durable.</summary>
+    public void Add(JournalFile file, int bytes)
+    {
+        Invariant.That(file.Number == files.Count);
+        files.Add(new RingFile(file, bytes));
+        unlabelled.Enqueue(files[^1]);
+        totalBytes += bytes;
     }
 
-    /// <summary>Gets the size of the largest frame that needs no file to be extended, and whether a free file is left.</summary>
-    public (int Bytes, bool HasFree) Room
+    /// <summary>Makes the file of <see cref="NextLabel"/> a free one, when its header is durable and counted.</summary>
+    public void Labelled()
     {
-        get
-        {
-            lock (gate)
-                return free.TryPeek(out JournalFile? next)
-                    ? (Math.Max(current!.RoomBytes, next.RoomBytes), true)
-                    : (current!.RoomBytes, false);
-        }
+        RingFile file = unlabelled.Dequeue();
+        // Generations stay consecutive only if files are reused oldest first.
+        Invariant.That(file.Generation < 0 ? file.File.Number == Counted : file.Generation == FirstLive);
+        if (file.Generation < 0)
+            Counted++;
+        file.Renew(generations);
+        generations++;
+        free.Enqueue(file);
+        freeBytes += file.Size;
     }
 
-    /// <summary>Writes a frame durably: to the current file, or to the next if that has no room. Blocking.</summary>
-    public void Append(JournalFrame frame)
+    /// <summary>Lets the ring take frames, when a start would miss its files.</summary>
+    public void Open()
     {
-        lock (gate)
-        {
-            if (frame.Length > current!.RoomBytes && free.Count > 0)
-                Advance(directory.UptimeMs);
-        }
+        Invariant.That(!Exists && Counted >= Limits.JournalFilesMin);
+        TakeFree();
+    }
 
-        current.Append(frame, frames, directory.UptimeMs);
+    /// <summary>Returns the file for a frame: the current one, or the next if that has no room.</summary>
+    public JournalFile FileFor(int bytes, long nowMs)
+    {
+        if (bytes > current!.RoomBytes && free.Count > 0)
+            Advance(nowMs);
+        return current.File;
+    }
+
+    /// <summary>Returns the place of a frame in the current file.</summary>
+    public FramePlace BeginFrame(int bytes, long nowMs)
+    {
+        // A crash can then tear the last frame only.
+        Invariant.That(!isWriting);
+        isWriting = true;
+        current!.BeginFrame(bytes, nowMs);
+        return new FramePlace(current.Generation, current.Position, frames);
+    }
+
+    /// <summary>Records the end of that write. If it has failed, the next frame takes the place and the number.</summary>
+    public void EndFrame(int bytes, bool isDurable)
+    {
+        Invariant.That(isWriting);
+        isWriting = false;
+        if (!isDurable)
+            return;
+        int before = current!.Size;
+        current.EndFrame(bytes);
+        totalBytes += current.Size - before;
         frames++;
     }
 
     /// <summary>Returns the files that a release is going to free; none if no file is full.</summary>
-    /// <param name="includesCurrent">Whether the current file counts as full, if a free one can replace it.</param>
-    public JournalFile[] BeginRelease(bool includesCurrent)
+    public JournalFile[] BeginRelease(ReleaseScope scope, long nowMs)
     {
-        lock (gate)
-        {
-            if (includesCurrent && current is { UsedBytes: > 0 } && free.Count > 0)
-                Advance(directory.UptimeMs);
-            releasing = full.Count;
-            Volatile.Write(ref fullBytes, 0);
-            return [.. full];
-        }
+        Invariant.That(releasing == 0);
+        if (scope == ReleaseScope.AllFiles && current is { UsedBytes: > 0 } && free.Count > 0)
+            Advance(nowMs);
+        releasing = full.Count;
+        fullBytes = 0;
+        return [.. full.Select(static each => each.File)];
     }
 
-    /// <summary>Frees the files of the release, whose logs are flushed in place. Blocking. Can be repeated after a shortage.</summary>
-    public void EndRelease()
+    /// <inheritdoc cref="JournalState.FreeReleasedFiles"/>
+    public void FreeReleased()
     {
-        lock (headersGate)
-        {
-            lock (gate)
-            {
-                full[..releasing].ForEach(unlabelled.Enqueue);
-                full.RemoveRange(0, releasing);
-                releasing = 0;
-            }
-
-            Label();
-        }
+        full[..releasing].ForEach(unlabelled.Enqueue);
+        full.RemoveRange(0, releasing);
+        releasing = 0;
     }
 
-    /// <summary>Takes a file whose zeros and name are durable, and makes it a free one. Blocking.</summary>
-    public void Add(JournalFile file)
+    /// <summary>Forgets all files, which are about to be deleted. Later ones continue their generations.</summary>
+    public void Clear()
     {
-        lock (headersGate)
-        {
-            files = [.. files, file];
-            unlabelled.Enqueue(file);
-            Label();
-        }
+        Invariant.That(!isWriting);
+        files.Clear();
+        full.Clear();
+        free.Clear();
+        unlabelled.Clear();
+        current = null;
+        releasing = Counted = 0;
+        totalBytes = fullBytes = freeBytes = 0;
     }
 
-    /// <summary>Closes the files. They stay for the next start.</summary>
-    public void Close() => Array.ForEach(files, static file => file.Close());
-
-    /// <summary>Deletes the ring, whose entries are no longer needed. Blocking.</summary>
-    public void Delete()
+    private RingFile? OldestFresh
     {
-        lock (headersGate)
+        get
         {
-            string[] oldestFirst = [.. files.OrderBy(static file => file.Generation?.Number).Select(static file => file.Path)];
-            Close();
-            lock (gate)
-            {
-                free.Clear();
-                full.Clear();
-                unlabelled.Clear();
-                (files, current, releasing, labelled) = ([], null, 0, 0);
-                (fullBytes, freeBytes, firstLive) = (0, 0, generations);
-            }
-
-            JournalNames.Delete(directory.Files, directory.Path, oldestFirst);
+            if (full.Count > releasing)
+                return full[releasing];
+            return current is { UsedBytes: > 0 } ? current : null;
         }
-    }
-
-    // Gives the next generations to the files that were released or added. Called with headersGate held. Can be repeated after a shortage.
-    private void Label()
-    {
-        for (; unlabelled.TryPeek(out JournalFile? file); unlabelled.Dequeue())
-        {
-            WriteHeaders(file, new JournalGeneration(Id, generations));
-            generations++;
-            lock (gate)
-            {
-                free.Enqueue(file);
-                freeBytes += file.Size;
-            }
-
-            Volatile.Write(ref firstLive, generations - labelled);
-        }
-
-        if (Exists || labelled < Limits.JournalFilesMin)
-            return;
-        MarkerFile.ReplayRequired.Write(directory.Files, directory.Path);
-        directory.Files.FlushDirectory(directory.Path);
-        lock (gate)
-            TakeFree();
     }
 
     private void Advance(long nowMs)
     {
-        current!.Leave(nowMs);
-        full.Add(current);
-        Volatile.Write(ref fullBytes, fullBytes + current.Size);
+        RingFile left = current!;
+        left.Leave(nowMs);
+        full.Add(left);
+        fullBytes += left.Size;
         TakeFree();
+        Invariant.That(!isWriting && current!.Generation == left.Generation + 1);
     }
 
     private void TakeFree()
@@ -208,17 +185,10 @@ internal sealed class JournalRing(LogDirectory directory, long configuredBytes)
         current = free.Dequeue();
         freeBytes -= current.Size;
     }
-
-    // A file is counted only when its header is durable, and gets frames only when it is counted. So a replay notices a missing one.
-    private void WriteHeaders(JournalFile file, JournalGeneration generation)
-    {
-        if (header.IsEmpty)
-            header = DirectFile.Allocate(Limits.BlockBytes);
-        file.WriteHeader(header.Span, generation, Math.Max(labelled, Limits.JournalFilesMin));
-        if (Array.IndexOf(files, file) < labelled)
-            return;
-        if (labelled >= Limits.JournalFilesMin)
-            files[0].WriteHeader(header.Span, files[0].Generation!.Value, labelled + 1);
-        labelled++;
-    }
 }
+
+/// <summary>Represents where a frame is written.</summary>
+/// <param name="Generation">The generation of the file.</param>
+/// <param name="Position">The position in the file.</param>
+/// <param name="Number">The number of frames before it.</param>
+internal readonly record struct FramePlace(long Generation, int Position, long Number);

@@ -18,10 +18,10 @@ internal sealed class JournalRounds
     private readonly Func<Task> drain;
     private readonly WarningLimiter fullMessages;
     private readonly Lock gate = new();
-    private readonly List<FlushTicket> round = [];
+    private readonly List<RoundTicket> round = [];
 
-    // The end of a list through FlushTicket.QueuedAfter.
-    private FlushTicket? lastQueued;
+    // The end of a list through RoundTicket.QueuedAfter.
+    private RoundTicket? lastQueued;
     private Task running = Task.CompletedTask;
     private TimeSpan roundBegan,
         wait;
@@ -38,7 +38,7 @@ internal sealed class JournalRounds
         interval = TimeSpan.FromMilliseconds(options.JournalIntervalMs ?? 0);
         // Its own thread, so that it does not wait behind the flushes in place.
         thread = $"journal of {directory.Path}";
-        commit = directory.Scheduler.Guard(() => frameBytes = directory.Journal.Commit(round));
+        commit = directory.Scheduler.Guard(Commit);
         // Not a timer, which fires up to 4 ms late.
         pause = directory.Scheduler.Guard(() => directory.Scheduler.Pause(wait));
         drain = DrainAsync;
@@ -51,26 +51,18 @@ internal sealed class JournalRounds
     /// <summary>Gets whether logs wait for room in the ring.</summary>
     public bool IsHeld => Volatile.Read(ref isHeld);
 
-    /// <summary>Requests that the appends to a log become durable. Returns false if it has to be flushed in place. Never blocks.</summary>
-    public bool TryRequest(LogState log)
-    {
-        if (!log.Flush.IsOnAppend || closed || directory.IsOffline || !directory.Journal.IsUsable || !Journal.IsSmall(log))
-            return false;
-        log.Mark.Want();
-        if (!Journal.Suffices(log))
-            return false;
-        if (log.Mark.State == MarkState.Created)
-            Enqueue(log.Ticket);
-        else
-            directory.Commits.Request(log.Ticket, FlushScope.Mark);
-        return true;
-    }
+    /// <summary>Gets whether no further round begins.</summary>
+    public bool IsClosed => closed;
 
-    /// <summary>Has the next flush in place create the mark of a log that is likely to need the journal. Never blocks.</summary>
-    public void Expect(LogState log)
+    /// <summary>Queues a log for the next round, unless it is queued. Never blocks.</summary>
+    public void Enqueue(RoundTicket ticket)
     {
-        if (log.Flush.IsOnAppend && directory.Journal.IsUsable)
-            log.Mark.Want();
+        if (!ticket.TryQueue())
+            return;
+        RoundTicket? before;
+        do ticket.QueuedAfter = before = Volatile.Read(ref lastQueued);
+        while (Interlocked.CompareExchange(ref lastQueued, ticket, before) != before);
+        Run();
     }
 
     /// <summary>Gives the logs that wait for room another round. Never blocks.</summary>
@@ -90,16 +82,6 @@ internal sealed class JournalRounds
             closed = true;
             return running;
         }
-    }
-
-    private void Enqueue(FlushTicket ticket)
-    {
-        if (!ticket.TryQueueForJournal())
-            return;
-        FlushTicket? before;
-        do ticket.QueuedAfter = before = Volatile.Read(ref lastQueued);
-        while (Interlocked.CompareExchange(ref lastQueued, ticket, before) != before);
-        Run();
     }
 
     private void Run()
@@ -126,7 +108,7 @@ internal sealed class JournalRounds
             await CommitAsync();
             using (LoopQueue.Gather())
             {
-                foreach (FlushTicket ticket in round)
+                foreach (RoundTicket ticket in round)
                     Conclude(ticket);
             }
 
@@ -151,7 +133,7 @@ internal sealed class JournalRounds
 
     // In whole milliseconds, since threads sleep no finer.
     private TimeSpan TimeUntilDue() =>
-        interval == TimeSpan.Zero || directory.Journal.LogCount < Limits.ManyLogs
+        interval == TimeSpan.Zero || directory.Journal.Usage.Logs < Limits.ManyLogs
             ? TimeSpan.Zero
             : TimeSpan.FromMilliseconds(Math.Round((roundBegan + interval - directory.Io.Now).TotalMilliseconds));
 
@@ -159,7 +141,7 @@ internal sealed class JournalRounds
     {
         Interlocked.Exchange(ref isResumed, false);
         int left = round.Count;
-        for (FlushTicket? ticket = Interlocked.Exchange(ref lastQueued, null); ticket is not null; ticket = ticket.TakeFromQueue())
+        for (RoundTicket? ticket = Interlocked.Exchange(ref lastQueued, null); ticket is not null; ticket = ticket.TakeFromQueue())
             round.Add(ticket);
         round.Reverse(left, round.Count - left);
         roundBegan = directory.Io.Now;
@@ -187,17 +169,23 @@ internal sealed class JournalRounds
         Volatile.Write(ref begunAt, 0);
     }
 
-    private void Conclude(FlushTicket ticket)
+    private void Commit()
+    {
+        frameBytes = directory.Journal.Frames.Commit(round);
+        directory.Journal.Growth.WakeIfDue();
+    }
+
+    private void Conclude(RoundTicket ticket)
     {
         switch (ticket.Outcome)
         {
             case JournalOutcome.Durable:
-                ticket.Settle(ticket.JournaledBytes);
-                directory.Listener.Flushed(ticket.Owner);
+                ticket.Flush.Settle(ticket.JournaledBytes);
+                directory.Listener.Flushed(ticket.Flush.Owner);
                 break;
             case JournalOutcome.InPlace:
                 ticket.LeaveRound();
-                directory.Commits.Request(ticket, FlushScope.All);
+                directory.Commits.Request(ticket.Flush, FlushScope.All);
                 break;
         }
     }

@@ -32,7 +32,7 @@ internal static class FirstAppend
         {
             if (!IsSlow(log) || log.Directory.IsOffline)
                 return;
-            log.Directory.JournalRounds.Expect(log);
+            log.Directory.Journal.Expect(log);
             log.Mark.CreateIfWanted(log);
             FlushAll(log);
         }

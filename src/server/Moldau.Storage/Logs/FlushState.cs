@@ -22,11 +22,14 @@ internal sealed class FlushState(LogState log)
         set => flushed = log.Owned(value);
     }
 
-    /// <summary>Gets or sets the end of the log's last entry in the journal; null if it has none since it was last truncated.</summary>
+    /// <summary>
+    /// Gets or sets the end of the log's last entry in the journal; null if it has none since it was last truncated. The journal sets it,
+    /// with its own lock instead of the log's.
+    /// </summary>
     public LogMark? Journaled
     {
         get => journaled;
-        set => journaled = value;
+        set => journaled = log.Directory.Journal.State.Owned(value);
     }
 
     /// <summary>Gets the offset below which everything survives a power cut, in the files of the log or in the journal.</summary>
@@ -45,6 +48,25 @@ internal sealed class FlushState(LogState log)
         get;
         set => field = log.Owned(value);
     }
+
+    /// <summary>Gets whether another thread holds <see cref="Gate"/> for more than such a flush. Called with the lock of the log held.</summary>
+    public bool IsBeingChanged
+    {
+        get
+        {
+            if (!Gate.TryEnter())
+                return !AllowsEntries;
+            Gate.Exit();
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Gets whether more has changed in the folder than records, rolls and epochs, so that entries of the journal do not suffice. Indexes,
+    /// aborted transactions and snapshots are rebuilt by recovery. Only a hint without the lock of the log.
+    /// </summary>
+    public bool HasOtherChanges =>
+        HasNewNames || HasNewTopicId || log.Active.IndexesUnflushed || log.Closed || Durable.SegmentBase < log.Segments[0].BaseOffset;
 
     /// <summary>Gets or sets whether a flush has taken the epochs, and their file may not have them yet.</summary>
     public bool IsWritingEpochs

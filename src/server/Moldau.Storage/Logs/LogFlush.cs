@@ -40,7 +40,9 @@ internal static class LogFlush
     /// <summary>Requests a flush, through the journal if that suffices. Never blocks.</summary>
     public static void Request(LogState log, FlushScope scope)
     {
-        if (scope != FlushScope.All || !log.Directory.JournalRounds.TryRequest(log))
+        if (scope == FlushScope.All)
+            log.Directory.Journal.Request(log);
+        else
             log.Directory.Commits.Request(log.Ticket, scope);
     }
 
@@ -266,10 +268,26 @@ internal static class LogFlush
 
             if (!plan.Target.IsAfter(log.Flush.InPlace))
                 return true;
-            Invariant.That(plan.Target.Offset <= log.End.Offset);
+            Invariant.That(plan.Target.Offset <= log.End.Offset && IsFlushedUpTo(log, plan.Target));
             log.Flush.InPlace = plan.Target;
             return true;
         }
+    }
+
+    // Whether the flushes so far leave no gap before a mark, also in earlier segments.
+    private static bool IsFlushedUpTo(LogState log, LogMark mark)
+    {
+        LogSegment[] segments = log.Segments;
+        for (int i = LogState.Floor(segments, log.Flush.InPlace.Offset); i < segments.Length; i++)
+        {
+            LogSegment segment = segments[i];
+            if (segment.BaseOffset >= mark.SegmentBase)
+                return segment.BaseOffset > mark.SegmentBase || segment.FlushedSize >= mark.Position;
+            if (segment.FlushedSize < segment.Size)
+                return false;
+        }
+
+        return true;
     }
 
     private sealed record Plan(

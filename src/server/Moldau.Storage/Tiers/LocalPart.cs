@@ -87,6 +87,8 @@ public readonly struct LocalPart(PartitionLog log)
         foreach (LogSegment segment in firstOnes)
             BoundarySnapshots.Read(log, segment.BaseOffset);
         LogFlush.Run(log, FlushScope.Rolled);
+        // What local retention leaves must not depend on the journal.
+        Invariant.That(log.Closed || log.Flush.InPlace.Offset >= firstOnes[^1].BaseOffset);
         log.Directory.Checkpoints.SaveLogStarts();
     }
 }

@@ -100,7 +100,7 @@ public sealed class IoSchedulerTests : ILogListener
                 for (int i = 0; i < 10_000; i++, await store.Pass(TimeSpan.FromMilliseconds(1)))
                 {
                     Append(logs[i % logs.Length], 4000);
-                    if (Directory.Journal.Release is { IsRunning: true, IsBehind: false })
+                    if (Directory.Journal is { Usage.Release: not null, Release.IsBehind: false })
                         shares.Add(Directory.Io.ShareOf(IoClass.Release).Bytes);
                 }
 
@@ -121,7 +121,7 @@ public sealed class IoSchedulerTests : ILogListener
                 long flushes = 0,
                     endMs = store.NowMs + 3000;
                 Task writing = Task.WhenAll(logs.Select(log => WriteUntilAsync(log, 10_000, endMs)));
-                while (!Directory.JournalRounds.IsHeld || !Directory.Journal.Release.IsBehind)
+                while (!Directory.Journal.Rounds.IsHeld || !Directory.Journal.Release.IsBehind)
                     await store.Pass(TimeSpan.FromMilliseconds(1));
 
                 Assert.InRange(await WriteAsync(offsets, 200), 0, 25 * LatencyMs);
@@ -281,7 +281,7 @@ public sealed class IoSchedulerTests : ILogListener
                     return;
                 Append(log, 200);
                 // Another thread, since this one holds the lock of the flush.
-                var round = new Thread(() => Directory.Journal.Commit([log.State.Ticket]));
+                var round = new Thread(() => Directory.Journal.Frames.Commit([log.State.Ticket.Round]));
                 round.Start();
                 round.Join();
             };
