@@ -65,7 +65,7 @@ internal sealed class JournalContent
     /// <summary>Returns the incarnations of a partition that have entries which are not void, in order.</summary>
     public List<JournaledLog> LogsOf(TopicPartition partition) => logs[partition];
 
-    /// <summary>Returns the entries that are not void, in order, in parts that fit into memory. An older version is one part.</summary>
+    /// <summary>Returns the entries that are not void, in order, in parts that fit into memory. Versions 0 and 1 are one part.</summary>
     public IEnumerable<Dictionary<TopicPartition, List<JournalEntry>>> ReadEntries()
     {
         Dictionary<TopicPartition, List<JournalEntry>> part = [];
@@ -73,29 +73,39 @@ internal sealed class JournalContent
             bytes = 0;
         foreach ((string path, bool isRequired) in order)
         {
-            if (bytes >= Limits.JournalReplayBytes && part.Count > 0)
-            {
-                yield return part;
-                (part, bytes) = ([], 0);
-            }
-
             IReadOnlyList<StoredFrame> frames = StoredJournalFile.Read(files, path, isRequired).Frames;
-            foreach (JournalEntry entry in frames.SelectMany(frame => frame.Entries(topics)))
+            bytes += FileBytesInMemory(frames);
+            foreach (StoredFrame frame in frames)
             {
-                if (number++ >= firstValid.GetValueOrDefault(entry.Partition) && logs.ContainsKey(entry.Partition))
-                    (CollectionsMarshal.GetValueRefOrAddDefault(part, entry.Partition, out _) ??= []).Add(entry);
+                bytes += frame.DecompressedBytes;
+                foreach (JournalEntry entry in frame.Entries(topics))
+                {
+                    if (number++ >= firstValid.GetValueOrDefault(entry.Partition) && logs.ContainsKey(entry.Partition))
+                        (CollectionsMarshal.GetValueRefOrAddDefault(part, entry.Partition, out _) ??= []).Add(entry);
+                }
+
+                // Within a file only for what decompression has added, since the file stays in memory anyway.
+                if (bytes < Limits.JournalReplayBytes + Limits.JournalFileBytesMax || part.Count == 0)
+                    continue;
+                yield return part;
+                part = [];
+                bytes = FileBytesInMemory(frames);
             }
 
-            bytes += BytesInMemory(frames);
+            if (bytes < Limits.JournalReplayBytes || part.Count == 0)
+                continue;
+            yield return part;
+            part = [];
+            bytes = 0;
         }
 
         if (part.Count > 0)
             yield return part;
     }
 
-    // Entries keep their whole file in memory. Those of older versions have to be judged together, and their size was limited for that.
-    private static long BytesInMemory(IReadOnlyList<StoredFrame> frames) =>
-        frames is [{ Version: JournalFrame.Version } first, _, ..] ? first.FileBytes ?? Limits.JournalFileBytesMax : 0;
+    // Entries keep their whole file in memory. Those of versions 0 and 1 have to be judged together, and their size was limited for that.
+    private static long FileBytesInMemory(IReadOnlyList<StoredFrame> frames) =>
+        frames is [{ Version: >= 2 } first, _, ..] ? first.FileBytes ?? Limits.JournalFileBytesMax : 0;
 
     private void Survey()
     {
@@ -130,7 +140,7 @@ internal sealed class JournalContent
     private void Add(StoredJournalFile file)
     {
         damage.AddRange(file.Damage);
-        bytesInMemory += BytesInMemory(file.Frames);
+        bytesInMemory += FileBytesInMemory(file.Frames) + file.Frames.Sum(static frame => (long)frame.DecompressedBytes);
         for (int i = 0; i < file.Frames.Count; i++)
         {
             if (file.Frames[i].Version == 0 && file.GapBefore(i) is { IsEmpty: false } gap)

@@ -116,14 +116,14 @@ internal sealed class JournalRing
     }
 
     /// <summary>Records the end of that write. If it has failed, the next frame takes the place and the number.</summary>
-    public void EndFrame(int bytes, bool isDurable)
+    public void EndFrame(int bytes, int roomBytes, bool isDurable)
     {
         Invariant.That(isWriting);
         isWriting = false;
         if (!isDurable)
             return;
         int before = current!.Size;
-        current.EndFrame(bytes);
+        current.EndFrame(bytes, roomBytes);
         totalBytes += current.Size - before;
         frames++;
     }
@@ -175,7 +175,7 @@ internal sealed class JournalRing
         RingFile left = current!;
         left.Leave(nowMs);
         full.Add(left);
-        fullBytes += left.Size;
+        fullBytes += Math.Max(left.Size, left.UsedBytes);
         TakeFree();
         Invariant.That(!isWriting && current!.Generation == left.Generation + 1);
     }

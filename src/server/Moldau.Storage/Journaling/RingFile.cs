@@ -22,11 +22,14 @@ internal sealed class RingFile(JournalFile file, int size)
     /// <summary>Gets the position of the next frame.</summary>
     public int Position { get; private set; } = Start;
 
-    /// <summary>Gets the room that the frames of the current generation take.</summary>
-    public int UsedBytes => Position - Start;
+    /// <summary>
+    /// Gets the room that the frames of the current generation take. A frame takes as much as it would without compression, so that the
+    /// ring bounds what a release has to flush and what a replay has to hold.
+    /// </summary>
+    public int UsedBytes { get; private set; }
 
     /// <summary>Gets the room for further frames.</summary>
-    public int RoomBytes => Size - Position;
+    public int RoomBytes => Math.Max(0, Size - Start - UsedBytes);
 
     /// <summary>Gets when the first frame of the current generation was written.</summary>
     public long BegunMs { get; private set; }
@@ -45,8 +48,10 @@ internal sealed class RingFile(JournalFile file, int size)
     }
 
     /// <summary>Records that these blocks are durable. Otherwise the next frame takes their place.</summary>
-    public void EndFrame(int bytes)
+    public void EndFrame(int bytes, int roomBytes)
     {
+        Invariant.That(bytes <= roomBytes);
+        UsedBytes += roomBytes;
         Position += bytes;
         Size = Math.Max(Size, Position);
     }
@@ -66,6 +71,7 @@ internal sealed class RingFile(JournalFile file, int size)
             recordsSinceMs = BegunMs;
         Generation = generation;
         Position = Start;
+        UsedBytes = 0;
     }
 
     /// <summary>Returns whether frames of earlier generations are left that were written before a time.</summary>

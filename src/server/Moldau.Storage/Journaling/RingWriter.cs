@@ -26,11 +26,12 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
     /// <summary>Writes a frame durably: to the current file, or to the next if that has no room. One thread at a time.</summary>
     public void Append(JournalFrame frame)
     {
+        JournalFrame.PackedFrame packed = frame.Pack();
         JournalFile file;
         lock (state.Gate)
             file = state.Ring.FileFor(frame.Length, directory.UptimeMs);
         lock (file.WriteGate)
-            Append(file, frame);
+            Append(file, packed, JournalFrame.Padded(frame.Length));
     }
 
     /// <summary>Takes a file whose zeros and name are durable, and makes it a free one.</summary>
@@ -95,14 +96,13 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
         }
     }
 
-    private void Append(JournalFile file, JournalFrame frame)
+    private void Append(JournalFile file, JournalFrame.PackedFrame frame, int roomBytes)
     {
-        int bytes = JournalFrame.Padded(frame.Length);
         FramePlace place;
         JournalGeneration generation;
         lock (state.Gate)
         {
-            place = state.Ring.BeginFrame(bytes, directory.UptimeMs);
+            place = state.Ring.BeginFrame(frame.Bytes, directory.UptimeMs);
             generation = new JournalGeneration(state.Id, place.Generation);
         }
 
@@ -115,7 +115,7 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
         finally
         {
             lock (state.Gate)
-                state.Ring.EndFrame(bytes, isDurable);
+                state.Ring.EndFrame(frame.Bytes, roomBytes, isDurable);
         }
     }
 

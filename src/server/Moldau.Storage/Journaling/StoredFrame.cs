@@ -13,6 +13,12 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
     /// <summary>The size of the fields that begin a frame in every version.</summary>
     public const int CommonBytes = JournalFrame.PositionAt;
 
+    // The entries of version 2 begin where the size of compressed ones is now. No frame of any version is shorter.
+    private const int EntriesAtInVersion2 = JournalFrame.DecompressedAt;
+
+    // An LZ4 block yields less than 256 times its size.
+    private const int ExpansionMax = 256;
+
     private const int EntryFieldBytesOfVersion0 = 20,
         EntryFieldBytesOfVersion1 = 44;
 
@@ -31,12 +37,15 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
     public long? Number => Version >= 2 && Position > 0 ? BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[JournalFrame.NumberAt..]) : null;
 
     /// <summary>Gets the number of files that the ring has had durably, if this is a header that tells it; otherwise 0.</summary>
-    public int Files =>
-        Version == JournalFrame.Version && Position == 0 ? BinaryPrimitives.ReadInt32BigEndian(Bytes.Span[JournalFrame.EntriesAt..]) : 0;
+    public int Files => Version >= 2 && Position == 0 ? BinaryPrimitives.ReadInt32BigEndian(Bytes.Span[JournalFrame.FilesAt..]) : 0;
+
+    /// <summary>Gets the size of the entries if they are compressed; otherwise 0.</summary>
+    public int DecompressedBytes =>
+        Version >= 3 && Position > 0 ? BinaryPrimitives.ReadInt32BigEndian(Bytes.Span[JournalFrame.DecompressedAt..]) : 0;
 
     /// <summary>Gets the size that the file has had durably, if this is its header; otherwise null.</summary>
     public long? FileBytes =>
-        Version > 0 && Position == 0 ? BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[JournalFrame.NumberAt..]) : null;
+        Version > 0 && Position == 0 ? BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[JournalFrame.FileBytesAt..]) : null;
 
     /// <summary>Returns the generation that a header claims.</summary>
     public static JournalGeneration GenerationOf(ReadOnlySpan<byte> header) =>
@@ -49,8 +58,8 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
     public static StoredFrame? At(ReadOnlyMemory<byte> file, int position)
     {
         ReadOnlySpan<byte> rest = file.Span[position..];
-        int length = rest.Length < JournalFrame.EntriesAt ? 0 : BinaryPrimitives.ReadInt32BigEndian(rest[JournalFrame.LengthAt..]);
-        if (length < JournalFrame.EntriesAt || length > rest.Length)
+        int length = rest.Length < EntriesAtInVersion2 ? 0 : BinaryPrimitives.ReadInt32BigEndian(rest[JournalFrame.LengthAt..]);
+        if (length < EntriesAtInVersion2 || length > rest.Length)
             return null;
         var frame = new StoredFrame(position, file.Slice(position, length));
         if (
@@ -103,10 +112,13 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
 
     /// <summary>Returns the entries.</summary>
     /// <param name="topics">The names of the topics so far, which are shared.</param>
+    /// <exception cref="IOException">The checksum is right, but the entries cannot be decompressed.</exception>
     public List<JournalEntry> Entries(HashSet<string> topics)
     {
         List<JournalEntry> entries = [];
         ReadOnlyMemory<byte> rest = FileBytes is not null ? default : Bytes[Layout.EntriesAt..];
+        if (DecompressedBytes != 0)
+            rest = Decompress(rest.Span);
         while (!rest.IsEmpty)
             entries.Add(ReadEntry(ref rest, topics));
         return entries;
@@ -117,8 +129,19 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
         {
             0 => (CommonBytes, EntryFieldBytesOfVersion0),
             1 => (JournalFrame.NumberAt, EntryFieldBytesOfVersion1),
+            2 => (EntriesAtInVersion2, JournalFrame.EntryFieldBytes),
             _ => (JournalFrame.EntriesAt, JournalFrame.EntryFieldBytes),
         };
+
+    // No disk causes such a failure. The directory goes offline and keeps its journal, because the records may still be got from it.
+    private byte[] Decompress(ReadOnlySpan<byte> parts)
+    {
+        bool isPlausible = DecompressedBytes > 0 && DecompressedBytes / ExpansionMax <= parts.Length;
+        byte[] entries = new byte[isPlausible ? DecompressedBytes : 0];
+        return isPlausible && FrameCompression.TryDecompress(parts, entries)
+            ? entries
+            : throw new IOException($"frame {Number} of the journal has a valid checksum, but cannot be decompressed");
+    }
 
     // Either the length field is intact, or nothing else is damaged.
     private static bool IsOneFrame(ReadOnlySpan<byte> damaged)

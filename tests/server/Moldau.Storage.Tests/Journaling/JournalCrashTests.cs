@@ -1,5 +1,6 @@
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
+using Moldau.Storage.Journaling;
 using Moldau.Storage.Tests.Crash;
 
 namespace Moldau.Storage.Tests.Journaling;
@@ -21,6 +22,19 @@ public sealed class JournalCrashTests
             await AssertRecoversAsync(disk, image, $"seed {seed}, operation {image.Operation}");
         }
     }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public Task Compressed_frames_keep_acknowledged_records(ulong seed) => CutCompressedAsync(seed, static _ => { });
+
+    /// <summary>The planted bug: a decompression that gets one byte of each batch wrong.</summary>
+    [Fact]
+    public Task The_power_cuts_notice_if_a_frame_is_decompressed_wrongly() =>
+        Assert.ThrowsAsync<Xunit.Sdk.FailException>(static () => CutCompressedAsync(1, static disk =>
+            {
+                foreach ((string path, StoredFrame frame) in CompressedIn(disk))
+                    disk.Rewrite(path, frame, frame.Entries([]).Select(Garbled));
+            }));
 
     [Fact]
     public async Task A_power_cut_during_the_replay_after_a_kill_or_a_power_cut_loses_nothing()
@@ -46,6 +60,32 @@ public sealed class JournalCrashTests
                 await AssertRecoversAsync(disk, image, $"operation {image.Operation}, second cut {cut}");
             }
         }
+    }
+
+    private static async Task CutCompressedAsync(ulong seed, Action<SimulatedDisk> change)
+    {
+        int compressed = 0;
+        foreach (CrashImage image in await new JournalWorkload(seed, seed % 2 == 0 ? 1500 : 256 * 1024, padding: 5000).RunAsync(steps: 50))
+        {
+            SimulatedDisk disk = image.Disk.Clone(seed * 1_000_003 + (ulong)image.Operation);
+            disk.PowerCut();
+            compressed += CompressedIn(disk).Length;
+            change(disk);
+            await AssertRecoversAsync(disk, image, $"seed {seed}, operation {image.Operation}");
+        }
+
+        Assert.True(compressed > 100, $"{compressed} compressed frames");
+    }
+
+    private static (string Path, StoredFrame Frame)[] CompressedIn(SimulatedDisk disk) =>
+        [.. JournalWorkload.Directories.Split(',').SelectMany(disk.FramesOf).Where(static each => each.Frame.DecompressedBytes > 0)];
+
+    private static JournalEntry Garbled(JournalEntry entry)
+    {
+        byte[] bytes = entry.Bytes.ToArray();
+        if (entry.Kind == EntryKind.Records)
+            bytes[^10] ^= 1;
+        return entry with { Bytes = bytes };
     }
 
     private static async Task AssertRecoversAsync(SimulatedDisk disk, CrashImage image, string where)

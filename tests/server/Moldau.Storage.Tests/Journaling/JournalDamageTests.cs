@@ -202,7 +202,7 @@ public sealed class JournalDamageTests
         for (int turn = 0; turn < 3; turn++)
         {
             log.Write("old", 3);
-            Assert.All((string[])[First, Second], path => Assert.Equal(2, StoredFrame.At(disk.Bytes(path), 0)?.Version));
+            Assert.All((string[])[First, Second], path => Assert.Equal(3, StoredFrame.At(disk.Bytes(path), 0)?.Version));
             log.Directory.Checkpoints.WriteRecoveryPoints();
         }
     }

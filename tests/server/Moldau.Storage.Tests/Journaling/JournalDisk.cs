@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
@@ -57,20 +58,42 @@ internal static class JournalDisk
     public static IEnumerable<byte[]> RingOf(this IFileSystem disk, string directory) =>
         JournalNames.PathsIn(directory).Where(disk.FileExists).Select(disk.Bytes);
 
+    /// <summary>Returns the frames of a ring that are not void, without the headers.</summary>
+    public static IEnumerable<(string Path, StoredFrame Frame)> FramesOf(this IFileSystem disk, string directory) =>
+        from path in JournalNames.PathsIn(directory)
+        where disk.FileExists(path)
+        from frame in StoredJournalFile.Read(disk, path, false).Frames.Skip(1)
+        select (path, frame);
+
     /// <summary>Writes the frames of a ring again, without the entries of a kind. Each must fit into one block.</summary>
     public static void RemoveEntries(this IFileSystem disk, string directory, EntryKind kind)
     {
-        foreach (string path in JournalNames.PathsIn(directory).Where(disk.FileExists))
-        foreach (StoredFrame stored in StoredJournalFile.Read(disk, path, false).Frames.Skip(1))
-        {
-            var frame = new JournalFrame();
-            frame.Add(EntryKind.Forget, new TopicPartition("none", 0), default, -1, 0, 0);
-            foreach (JournalEntry entry in stored.Entries([]).Where(entry => entry.Kind != kind))
-                entry.Bytes.Span.CopyTo(
-                    frame.Add(entry.Kind, entry.Partition, entry.Log, entry.SegmentBase, entry.Position, entry.Bytes.Length)
-                );
-            disk.Change(path, file => file.Write(stored.Position, frame.Seal(stored.Generation, stored.Position, stored.Number!.Value)));
-        }
+        foreach ((string path, StoredFrame stored) in disk.FramesOf(directory))
+            disk.Rewrite(path, stored, stored.Entries([]).Where(entry => entry.Kind != kind));
+    }
+
+    /// <summary>Replaces a frame by one with other entries, which must need as many blocks.</summary>
+    public static void Rewrite(this IFileSystem disk, string path, StoredFrame stored, IEnumerable<JournalEntry> entries)
+    {
+        var frame = new JournalFrame();
+        frame.Add(EntryKind.Forget, new TopicPartition("none", 0), default, -1, 0, 0);
+        foreach (JournalEntry entry in entries)
+            entry.Bytes.Span.CopyTo(
+                frame.Add(entry.Kind, entry.Partition, entry.Log, entry.SegmentBase, entry.Position, entry.Bytes.Length)
+            );
+        byte[] blocks = frame.Pack().Seal(stored.Generation, stored.Position, stored.Number!.Value).ToArray();
+        Assert.Equal(stored.NextPosition, stored.Position + blocks.Length);
+        disk.Change(path, file => file.Write(stored.Position, blocks));
+    }
+
+    /// <summary>Returns a batch of about a size that no codec can shrink.</summary>
+    public static byte[] Noise(int bytes, long timestampMs = 1_795_500_000_000, int seed = 1)
+    {
+        byte[] value = new byte[Math.Max(0, bytes - 72)];
+        new Random(seed).NextBytes(value);
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        builder.Append(timestampMs, NullableBytes.Null, value);
+        return builder.BuildArray();
     }
 
     public static List<string> Values(this PartitionLog log) =>

@@ -1,4 +1,5 @@
 using Moldau.Storage.Directories;
+using Moldau.Storage.Journaling;
 
 namespace Moldau.Storage.Tests.Journaling;
 
@@ -66,6 +67,35 @@ public sealed class JournalErasureTests
             Assert.Equal((false, keepsWriting), (HasSecret(store), log.Directory.Journal.HasRecords));
         });
 
+    [Theory]
+    [InlineData(200, 1)]
+    [InlineData(15_000, 1)]
+    [InlineData(15_000, 300)]
+    public void An_idle_ring_has_nothing_but_headers_after_a_minute(int bytes, int batches) =>
+        SimulatedStore.Run(async store =>
+        {
+            store.Logs.Start();
+            PartitionLog log = store.Create("t");
+            for (int i = 0; i < batches + 3; i++)
+            {
+                log.Write("secret" + new string('x', bytes / 2), 1);
+                await store.Pass(TimeSpan.FromMilliseconds(100));
+            }
+
+            Assert.True(HasSecret(store));
+            await store.Pass(TimeSpan.FromSeconds(60));
+            Assert.All(store.Disk.RingOf("/data"), static file => Assert.False(file.AsSpan(Limits.BlockBytes).ContainsAnyExcept((byte)0)));
+        });
+
+    // Also in void frames, compressed ones, and what is left of those that were overwritten in part.
     private static bool HasSecret(SimulatedStore store) =>
-        store.Disk.RingOf("/data").Any(static file => file.AsSpan().IndexOf("secret"u8) >= 0);
+        store
+            .Disk.RingOf("/data")
+            .SelectMany(static file => EntriesIn(file).Append(file))
+            .Any(static bytes => bytes.Span.IndexOf("secret"u8) >= 0);
+
+    private static IEnumerable<ReadOnlyMemory<byte>> EntriesIn(byte[] file) =>
+        from block in Enumerable.Range(0, file.Length / Limits.BlockBytes)
+        from entry in StoredFrame.At(file, block * Limits.BlockBytes)?.Entries([]) ?? []
+        select entry.Bytes;
 }

@@ -65,16 +65,18 @@ public sealed class JournalTests
         Assert.Equal(1, store["a", 0].State.Flush.InPlace.Offset);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 3)]
     [Trait("category", "full")]
-    public async Task A_large_ring_is_replayed_in_parts()
+    public async Task A_large_ring_is_replayed_in_parts(bool isCompressible, int parts)
     {
         PartitionLog log = (await WriteAsync(journalBytes: 512 << 20))["a", 0];
         for (int i = 0; i < 250; i++)
-            log.AppendAsLeader(TestBatch.Sized(200_000), Client);
+            log.AppendAsLeader(isCompressible ? TestBatch.Sized(200_000) : JournalDisk.Noise(200_000), Client);
         CutPower(log);
 
-        Assert.Equal(2, JournalContent.Read(disk, "/one")!.ReadEntries().Count());
+        Assert.Equal(parts, JournalContent.Read(disk, "/one")!.ReadEntries().Count());
         Assert.Equal(Records + 250, await EndAfterStartAsync());
     }
 

@@ -10,7 +10,10 @@ namespace Moldau.Storage.Tests.Journaling;
 /// Records a workload that gives the bytes of segments other meanings: truncations, logs that are created again with the same topic id, and
 /// moves there and back. All batches have one size, so that an outdated entry of the journal would be a valid batch with an old value.
 /// </summary>
-internal sealed class JournalWorkload(ulong seed, int journalBytes)
+/// <param name="seed">The seed.</param>
+/// <param name="journalBytes">The size of the ring.</param>
+/// <param name="padding">The characters that are added to each value. Thousands of them make frames that are compressed.</param>
+internal sealed class JournalWorkload(ulong seed, int journalBytes, int padding = 0)
 {
     public const string Directories = "/one,/two";
 
@@ -21,6 +24,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
         RetentionMs = -1,
     };
 
+    private readonly LogConfig config = Config with { SegmentBytes = Config.SegmentBytes + 8 * padding };
     private readonly SeededRandom random = new(seed);
     private readonly SimulatedDisk disk = new(seed);
     private readonly Dictionary<string, Expected> logs = [];
@@ -30,7 +34,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
     public async Task<List<CrashImage>> RunAsync(int steps)
     {
         List<CrashImage> images = [];
-        store = await TestStore.Open(disk, Directories, Config, journalBytes: journalBytes, seed: seed + 1);
+        store = await TestStore.Open(disk, Directories, config, journalBytes: journalBytes, seed: seed + 1);
         disk.BeforeOperation += operation =>
         {
             if (operation.Kind != DiskOperationKind.Read)
@@ -46,7 +50,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
     {
         if (!logs.TryGetValue(name, out Expected? expected))
         {
-            logs[name] = new Expected(store.Create(name, Config));
+            logs[name] = new Expected(store.Create(name, config));
             return;
         }
 
@@ -72,7 +76,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
                     move.Step(4000);
                 break;
             default:
-                expected.Values.Add($"{name}{step:D5}");
+                expected.Values.Add($"{name}{step:D5}{Padding(step)}");
                 Assert.Equal(
                     ErrorCode.None,
                     log.AppendAsLeader(TestBatch.Of(step, expected.Values[^1]), new AppendContext((LeaderEpoch)1)).Error
@@ -81,6 +85,13 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
                 Assert.Equal(expected.Values.Count, expected.Acknowledged);
                 break;
         }
+    }
+
+    // Half of it repeats.
+    private string Padding(int step)
+    {
+        var digits = new Random(step);
+        return string.Concat(Enumerable.Range(0, padding / 16).Select(_ => $"\"field\":{digits.Next():X8}"));
     }
 
     // A deleted log may return until its successor has acknowledged something.

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Scheduling;
+using Moldau.Storage.Tests.Journaling;
 
 namespace Moldau.Storage.Tests.Scheduling;
 
@@ -20,8 +21,9 @@ public sealed class IoSchedulerTests : ILogListener
     };
 
     private readonly Dictionary<PartitionLog, TaskCompletionSource> flushes = [];
-    private readonly Dictionary<int, byte[]> batches = [];
+    private readonly Dictionary<(int Bytes, int Variant), byte[]> batches = [];
     private SimulatedStore store = null!;
+    private int appends;
 
     private LogDirectory Directory => store.Logs.Directories[0];
 
@@ -326,7 +328,9 @@ public sealed class IoSchedulerTests : ILogListener
 
     private void Append(PartitionLog log, int bytes)
     {
-        byte[] batch = batches.GetValueOrDefault(bytes) ?? (batches[bytes] = TestBatch.Sized(bytes, store.NowMs));
+        // Neighbours in a frame differ, so that it cannot be compressed.
+        (int Bytes, int Variant) kind = (bytes, appends++ % Math.Clamp(Limits.JournalFrameBytes / bytes, 1, 512));
+        byte[] batch = batches.GetValueOrDefault(kind) ?? (batches[kind] = JournalDisk.Noise(bytes, store.NowMs, seed: kind.Variant));
         Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch.ToArray(), Client).Error);
     }
 
