@@ -25,6 +25,13 @@ public sealed class DuplicateLogException(TopicPartition partition, string first
     public TopicPartition Partition { get; } = partition;
 }
 
+/// <summary>The exception for a journal that a crash has left on a volume of its own, and that is not there. The store does not open.</summary>
+public sealed class JournalMissingException(string message, string code) : Exception(message)
+{
+    /// <summary>Gets the <see cref="ConsentCode"/> with which the operator can give up this journal.</summary>
+    public string Code { get; } = code;
+}
+
 /// <summary>The exception for records of a follower that start below the log end.</summary>
 public sealed class UnexpectedAppendOffsetException(TopicPartition partition, long first, long end)
     : IOException($"records for {partition} start at offset {first}, below the log end {end}");

@@ -272,6 +272,20 @@ internal static partial class LogMessages
     )]
     public static partial void JournalFull(ILogger logger, string directory);
 
+    [LoggerMessage(
+        12100,
+        LogLevel.Warning,
+        "The volume of moldau.journal.dir, {Folder}, is full, so that the journal of {Directory} cannot grow and writes may be slower. Free or enlarge that volume"
+    )]
+    public static partial void JournalVolumeFull(ILogger logger, string folder, string directory);
+
+    [LoggerMessage(
+        12101,
+        LogLevel.Warning,
+        "{Folder} has the journal of a log directory that is not one of this node's. It is kept, with its records. Delete it if that log directory is gone for good"
+    )]
+    public static partial void JournalOfOtherDirectory(ILogger logger, string folder);
+
     [LoggerMessage(129, LogLevel.Information, "The disk of log directory {Directory} answers again")]
     public static partial void DiskAnswers(ILogger logger, string directory);
 

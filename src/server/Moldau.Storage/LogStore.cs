@@ -189,6 +189,7 @@ public sealed class LogStore
     /// </summary>
     /// <exception cref="IOException">No directory can be used, or another process uses one.</exception>
     /// <exception cref="DuplicateLogException">A partition is in two directories.</exception>
+    /// <exception cref="JournalMissingException">The journal that a crash has left on another volume is not there.</exception>
     public static async Task<LogStore> OpenAsync(
         LogStoreOptions options,
         IFileSystem files,
@@ -214,7 +215,7 @@ public sealed class LogStore
         finally
         {
             if (!isOpen)
-                store.directories.ForEach(static directory => directory.FolderLock?.Dispose());
+                store.directories.ForEach(static directory => directory.Unlock());
         }
     }
 

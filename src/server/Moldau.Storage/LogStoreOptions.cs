@@ -33,6 +33,12 @@ public sealed record LogStoreOptions
     /// <summary>Gets <c>moldau.journal.bytes</c>: the largest journal of each directory; 0 flushes every log in place.</summary>
     public long JournalBytes { get; init; } = 512 * 1024 * 1024;
 
+    /// <summary>Gets <c>moldau.journal.dir</c>: the folder for the journals of all directories; null keeps each in its directory.</summary>
+    public string? JournalDirectory { get; init; }
+
+    /// <summary>Gets a function that returns whether the operator has agreed to the <see cref="JournalMissingException.Code"/> of a loss.</summary>
+    public Func<string, bool>? IsJournalGivenUp { get; init; }
+
     /// <summary>Gets <c>moldau.journal.threshold.bytes</c>: the waiting bytes from which a log is flushed in place.</summary>
     public int JournalThresholdBytes { get; init; } = Limits.FullBatchBytes;
 

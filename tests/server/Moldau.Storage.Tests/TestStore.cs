@@ -81,7 +81,9 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
         bool waitsForMetadata = false,
         int journalBytes = 0,
         ulong seed = 1,
-        ILogListener? listener = null
+        ILogListener? listener = null,
+        string? journalDirectory = null,
+        string? givenUpJournal = null
     )
     {
         var time = new FakeTimeProvider(now ?? Epoch);
@@ -94,6 +96,8 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
             ProducerExpirationMs = producerExpirationMs,
             WaitsForMetadata = waitsForMetadata,
             JournalBytes = journalBytes,
+            JournalDirectory = journalDirectory,
+            IsJournalGivenUp = code => code == givenUpJournal,
         };
         LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed), NullLogger.Instance);
         return new TestStore(logs, time, listener);

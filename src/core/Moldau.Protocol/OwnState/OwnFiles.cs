@@ -62,7 +62,10 @@ public static class OwnFiles
     /// </summary>
     public const string InheritedSettings = "inherited.properties";
 
-    /// <summary>The ring of files that holds <see href="disks.md#the-journal">the journal</see> of a running or crashed node.</summary>
+    /// <summary>
+    /// The ring of files that holds <see href="disks.md#the-journal">the journal</see> of a running or crashed node. With
+    /// <c>moldau.journal.dir</c> the ring is there, and the log directory has only a file 0 that identifies it.
+    /// </summary>
     /// <example>moldau.journal-NUMBER</example>
     public const string JournalPrefix = "moldau.journal-";
 

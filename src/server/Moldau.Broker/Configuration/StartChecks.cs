@@ -36,6 +36,7 @@ internal static class StartChecks
         ConfigValues values = node.Values;
         complaints.Check(() => CheckNodeId(values));
         complaints.Check(() => CheckDirectories(values));
+        complaints.Check(() => StorageOptions.CheckJournalDirectory(node, warnings));
         if (!complaints.Concern(TopologyKeys))
             CheckTopology(values, warnings, complaints);
         complaints.Check(() => AuthorizerOptions.From(values));

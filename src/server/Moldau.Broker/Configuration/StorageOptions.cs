@@ -1,4 +1,6 @@
+using Moldau.Configuration;
 using Moldau.Metadata.Configuration;
+using Moldau.Replication.Holding;
 using Moldau.Storage;
 using Moldau.Storage.Scrubbing;
 
@@ -7,6 +9,9 @@ namespace Moldau.Broker.Configuration;
 /// <summary>Converts the configuration of a node into options of the log store.</summary>
 internal static class StorageOptions
 {
+    // The path is recorded in one block of each log directory.
+    private const int JournalPathMax = 1000;
+
     /// <summary>Returns the options with which the log store is opened.</summary>
     public static LogStoreOptions AtStart(NodeOptions node, bool hasTier = false)
     {
@@ -18,6 +23,8 @@ internal static class StorageOptions
             MetadataDirectory = forPartitions.Contains(node.MetadataLogDir) ? null : node.MetadataLogDir,
             WaitsForMetadata = true,
             FlushPolicy = node.Durability,
+            JournalDirectory = JournalDirectory(values),
+            IsJournalGivenUp = new LossAcceptance(values.Get(MoldauKeys.RecoveryAcceptLoss) ?? []).CoversJournal,
             JournalBytes = values.Get(MoldauKeys.JournalBytes),
             JournalThresholdBytes = values.Get(MoldauKeys.JournalThresholdBytes),
             JournalIntervalMs = values.Get(MoldauKeys.JournalIntervalMs),
@@ -39,6 +46,28 @@ internal static class StorageOptions
         return options with { CachedFilesMax = node.CachedLogFilesMax ?? options.CachedFilesMax };
     }
 
+    /// <summary>Checks <c>moldau.journal.dir</c>.</summary>
+    /// <param name="node">The configuration.</param>
+    /// <param name="warnings">Receives a sentence if the node writes no journal.</param>
+    /// <exception cref="ConfigException">The folder cannot be used.</exception>
+    public static void CheckJournalDirectory(NodeOptions node, ICollection<string> warnings)
+    {
+        ConfigValues values = node.Values;
+        if (JournalDirectory(values) is not { } folder)
+            return;
+        if (!Path.IsPathRooted(folder) || folder.Length > JournalPathMax || folder.Contains('\0', StringComparison.Ordinal))
+            throw values.Invalid(MoldauKeys.JournalDir, $"it must be one absolute path of at most {JournalPathMax} characters");
+        // Apache Kafka does not start with a folder in a log directory that is no log.
+        IEnumerable<string> directories = node.LogDirs.Append(values.Get(QuorumKeys.MetadataLogDir)).OfType<string>();
+        if (
+            directories.FirstOrDefault(each => each.Length > 0 && AsFolder(folder).StartsWith(AsFolder(each), StringComparison.Ordinal)) is
+            { } around
+        )
+            throw values.Invalid(MoldauKeys.JournalDir, $"it must be outside of the log directory {around}, on a volume of its own");
+        if (WhyNoJournal(node) is { } reason)
+            warnings.Add($"{MoldauKeys.JournalDir.Name} gets no journal, because {reason}");
+    }
+
     /// <summary>
     /// Returns how many logs of a directory are opened or closed concurrently. Null selects the store's default, because recovery after a
     /// crash would be slower with Kafka's default of 2 threads.
@@ -48,6 +77,20 @@ internal static class StorageOptions
 
     /// <summary>Returns how long a log keeps the state of an idle producer.</summary>
     public static long ProducerExpirationMs(ConfigValues values) => values.Get(LogKeys.ProducerIdExpirationMs);
+
+    private static string? JournalDirectory(ConfigValues values) =>
+        values.Get(MoldauKeys.JournalDir) is { Length: > 0 } folder ? folder : null;
+
+    private static string AsFolder(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) + Path.DirectorySeparatorChar;
+
+    private static string? WhyNoJournal(NodeOptions node) =>
+        node switch
+        {
+            { Durability: FlushPolicy.PageCache } => $"{MoldauKeys.Durability.Name} is pagecache",
+            _ when node.Values.Get(MoldauKeys.JournalBytes) == 0 => $"{MoldauKeys.JournalBytes.Name} is 0",
+            _ when !NodeRoles.OrBoth(node.Values).IsBroker => "this node is no broker",
+            _ => null,
+        };
 
     // With Kafka's default the check would never run, and flush.ms would have no effect.
     private static long FlushCheckIntervalMs(ConfigValues values) =>

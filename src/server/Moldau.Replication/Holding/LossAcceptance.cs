@@ -8,6 +8,9 @@ namespace Moldau.Replication.Holding;
 /// </summary>
 public sealed class LossAcceptance
 {
+    /// <summary>The name that stands for the journals of a broker. No partition has it, since it lacks a number.</summary>
+    public const string Journal = "journal";
+
     private readonly ILookup<string, string> codes;
 
     /// <summary>Reads the items of the list. A code applies to the names before it, back to the previous code.</summary>
@@ -28,5 +31,10 @@ public sealed class LossAcceptance
     public static string ValueFor(IEnumerable<TopicPartition> partitions, string code) => $"{string.Join(',', partitions)}@{code}";
 
     /// <summary>Returns whether the value covers a partition in an incident.</summary>
-    public bool Covers(TopicPartition partition, string code) => codes[partition.ToString()].Any(given => ConsentCode.Matches(given, code));
+    public bool Covers(TopicPartition partition, string code) => Covers(partition.ToString(), code);
+
+    /// <summary>Returns whether the value covers the missing journals of an incident.</summary>
+    public bool CoversJournal(string code) => Covers(Journal, code);
+
+    private bool Covers(string name, string code) => codes[name].Any(given => ConsentCode.Matches(given, code));
 }

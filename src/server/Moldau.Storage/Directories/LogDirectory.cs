@@ -104,8 +104,14 @@ public sealed class LogDirectory
     /// <summary>Gets whether the disk has not answered for some seconds.</summary>
     public bool IsHanging => Watch.IsHanging;
 
-    /// <summary>Gets for how long flushes have been awaited without any write reaching the volume; zero if none is awaited. Takes no lock.</summary>
-    public TimeSpan StalledFor => Io.StalledFor;
+    /// <summary>
+    /// Gets for how long flushes have been awaited without any write reaching the volume, or that of the journal; zero if none is awaited.
+    /// Takes no lock.
+    /// </summary>
+    public TimeSpan StalledFor => TimeSpan.FromTicks(Math.Max(Io.StalledFor.Ticks, Journal.Rounds.StalledFor.Ticks));
+
+    /// <summary>Gets the folder with the files of the journal: <see cref="Path"/>, or one in <c>moldau.journal.dir</c>.</summary>
+    public string JournalFolder => Journal.Volume?.Folder ?? Path;
 
     /// <summary>Gets the I/O scheduler.</summary>
     public IoScheduler Io { get; }
@@ -296,6 +302,9 @@ public sealed class LogDirectory
     {
         switch ((cause as DiskException)?.Failure)
         {
+            // The logs are then flushed in place, and their volume takes records as before.
+            case DiskFailure.Full when Journal.Volume?.TryReportFull((DiskException)cause) == true:
+                return true;
             case DiskFailure.Full:
                 if (Space.NoteRefusal() && wakesHousekeeping)
                     Housekeeping.Wake();
@@ -358,6 +367,13 @@ public sealed class LogDirectory
     /// <summary>Waits before a flush is repeated that lacked space or descriptors, unless the store closes.</summary>
     internal Task PauseAfterShortageAsync(CancellationToken closing) =>
         Scheduler.PauseAsync(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing);
+
+    /// <summary>Releases the locks on the folders, when the store closes.</summary>
+    internal void Unlock()
+    {
+        Journal.Volume?.Unlock();
+        FolderLock?.Dispose();
+    }
 
     /// <summary>Returns a random number.</summary>
     internal UInt128 Unique() => store.Unique();

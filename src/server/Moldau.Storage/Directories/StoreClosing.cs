@@ -32,7 +32,7 @@ internal static class StoreClosing
             directory.Journal.Close();
             if (clean && !directory.IsOffline)
                 await directory.RunBlocking(() => directory.RunOrFail(() => Mark(store, directory, brokerEpoch)));
-            directory.FolderLock?.Dispose();
+            directory.Unlock();
         }
     }
 

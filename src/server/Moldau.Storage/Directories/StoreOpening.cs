@@ -40,10 +40,11 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
+        List<(LogDirectory Directory, JournalSite Site)> journals = JournalOpening.Run(store);
         NoteVanished();
         DiscardForeignManifests();
         await InspectAsync();
-        JournalReplay[] replays = await ReplayJournalsAsync();
+        JournalReplay[] replays = await ReplayAsync(journals);
         NoteOffline();
         new InterruptedMoves(store).Resolve(work);
         Array.ForEach(replays, TakeProvenEnds);
@@ -130,10 +131,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         store.Runs.AdmitLoss(LossSign.LogVanished, partition);
     }
 
-    private async Task<JournalReplay[]> ReplayJournalsAsync()
+    private async Task<JournalReplay[]> ReplayAsync(List<(LogDirectory Directory, JournalSite Site)> journals)
     {
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
-        JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
+        JournalReplay[] replays =
+        [
+            .. from each in journals where !each.Directory.IsOffline select new JournalReplay(each.Directory, each.Site, logs),
+        ];
         await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
         return replays;
     }
@@ -249,7 +253,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         IDisposable? folderLock = null;
         try
         {
-            CreateFolder(path);
+            CreateFolder(store.Files, path);
             folderLock = store.Files.Lock(Path.Join(path, ".lock"));
             directory = new LogDirectory(store, path, MetaProperties.Read(store.Files, path)?.DirectoryId ?? Uuid.Zero)
             {
@@ -269,19 +273,19 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         return directory;
     }
 
-    // Also flushes the names of new parent folders, so that acknowledged data does not depend on a name that a power cut may lose.
-    private void CreateFolder(string path)
+    /// <summary>Creates a folder and flushes all new names, so that acknowledged data depends on none that a power cut may lose.</summary>
+    public static void CreateFolder(IFileSystem files, string path)
     {
         var made = new List<string>();
-        for (string? at = path; at is { Length: > 0 } && !store.Files.DirectoryExists(at); at = Path.GetDirectoryName(at))
+        for (string? at = path; at is { Length: > 0 } && !files.DirectoryExists(at); at = Path.GetDirectoryName(at))
             made.Add(at);
         if (made.Count == 0)
             return;
-        store.Files.CreateDirectory(path);
+        files.CreateDirectory(path);
         foreach (string folder in made)
         {
             if (Path.GetDirectoryName(folder) is { Length: > 0 } parent)
-                store.Files.FlushDirectory(parent);
+                files.FlushDirectory(parent);
         }
     }
 

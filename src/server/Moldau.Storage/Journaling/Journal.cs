@@ -24,12 +24,17 @@ internal sealed class Journal
         this.directory = directory;
         this.options = options;
         State = new JournalState(directory.Unique);
-        ring = new RingWriter(directory, State);
+        if (options.JournalDirectory is { } root && options.Directories.Contains(directory.Path))
+            Volume = new JournalVolume(directory, root, options.Directories.Count);
+        ring = new RingWriter(directory, State, Volume);
         Frames = new FrameWriter(directory, State, ring);
         Rounds = new JournalRounds(directory, options);
         Release = new JournalRelease(directory, State, ring);
         Growth = new JournalGrowth(directory, State, ring, options.JournalBytes);
     }
+
+    /// <summary>Gets the volume of the ring; null if the ring is in the log directory.</summary>
+    public JournalVolume? Volume { get; }
 
     /// <summary>Gets the state.</summary>
     public JournalState State { get; }
@@ -193,6 +198,7 @@ internal sealed class Journal
     {
         Frames.ReleaseIfDue(isCheckpoint: false);
         Growth.Wake();
+        ring.UpdatePointer();
     }
 
     /// <summary>Ends the loops. Later requests are flushed in place.</summary>

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Moldau.Protocol;
 using Moldau.Runtime.Files;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Storage.Journaling;
@@ -23,7 +22,18 @@ internal sealed class JournalContent
     private long count,
         bytesInMemory;
 
-    private JournalContent(IFileSystem files, List<(string, bool)> order) => (this.files, this.order) = (files, order);
+    // The position after the last intact frame of each generation.
+    private readonly Dictionary<long, int> ends = [];
+
+    private JournalContent(IFileSystem files, JournalSite site, List<(string, bool)> order)
+    {
+        this.files = files;
+        this.order = order;
+        Site = site;
+    }
+
+    /// <summary>Gets where the journal is.</summary>
+    public JournalSite Site { get; }
 
     /// <summary>Gets the files, oldest first.</summary>
     public IEnumerable<string> Paths => order.Select(static file => file.Path);
@@ -41,13 +51,11 @@ internal sealed class JournalContent
     public IReadOnlyList<FileDamage> Damage => damage;
 
     /// <summary>Reads the journal of a directory. Returns null if it has none, and should have none.</summary>
-    public static JournalContent? Read(IFileSystem files, string directory)
+    public static JournalContent? Read(IFileSystem files, JournalSite site)
     {
-        string[] paths = JournalNames.PathsIn(directory);
+        string[] paths = site.Folder is null ? [] : JournalNames.PathsIn(site.Folder);
         StoredHeader?[] headers = Array.ConvertAll(paths, path => StoredJournalFile.ReadHeader(files, path));
-        int required = MarkerFile.ReplayRequired.Exists(files, directory)
-            ? Math.Max(Limits.JournalFilesMin, headers.Max(static each => each?.Files ?? 0))
-            : 0;
+        int required = site.IsRequired ? Math.Max(Limits.JournalFilesMin, headers.Max(static each => each?.Files) ?? 0) : 0;
         List<(string, bool)> order =
         [
             .. from number in Enumerable.Range(0, paths.Length)
@@ -55,10 +63,12 @@ internal sealed class JournalContent
             orderby headers[number]?.Generation?.Number
             select (paths[number], number < required),
         ];
-        if (order.Count == 0)
+        if (order.Count == 0 && site.Pointer is null)
             return null;
-        var content = new JournalContent(files, order);
+        var content = new JournalContent(files, site, order);
         content.Survey();
+        if (site is { IsApart: true, IsRequired: true } && content.damage.Count == 0 && content.CompareWithPointer() is { } mismatch)
+            content.damage.Add(mismatch);
         return content;
     }
 
@@ -137,8 +147,34 @@ internal sealed class JournalContent
             damage.Add(found);
     }
 
+    // Each of the two volumes may have been put back to an earlier state of the same run, which is intact by its own checksums.
+    private FileDamage? CompareWithPointer()
+    {
+        string path = JournalPointer.PathIn(Site.Directory);
+        if (Site.Pointer is not { Progress: var recorded } pointer)
+            return new(
+                path,
+                null,
+                $"the file is missing or the first frame is damaged, so that the journal in {Site.Folder} may be outdated"
+            );
+        if (Site.Folder is null)
+            return new(path, null, $"the journal that was in {pointer.Folder} is missing");
+        long oldest = ends.Keys.Min();
+        if (oldest > recorded.FirstNeeded)
+            return new(
+                path,
+                null,
+                $"the log directory is an older copy: its journal in {Site.Folder} has released records that it may lack"
+            );
+        if (oldest <= recorded.LastGeneration && ends.GetValueOrDefault(recorded.LastGeneration) < recorded.LastEnd)
+            return new(JournalNames.PathOf(Site.Folder, 0), null, $"the journal is an older copy: {Site.Directory} knows of later frames");
+        return null;
+    }
+
     private void Add(StoredJournalFile file)
     {
+        if (file.Frames is [.., var last])
+            ends[last.Generation.Number] = last.NextPosition;
         damage.AddRange(file.Damage);
         bytesInMemory += FileBytesInMemory(file.Frames) + file.Frames.Sum(static frame => (long)frame.DecompressedBytes);
         for (int i = 0; i < file.Frames.Count; i++)

@@ -116,7 +116,8 @@ internal sealed class JournalFrame
         blocks = larger;
     }
 
-    private static void Seal(Span<byte> frame, JournalGeneration generation, int position)
+    /// <summary>Fills the common fields of a frame or a header.</summary>
+    public static void Seal(Span<byte> frame, JournalGeneration generation, int position)
     {
         BinaryPrimitives.WriteInt32BigEndian(frame[LengthAt..], frame.Length);
         BinaryPrimitives.WriteInt32BigEndian(frame[VersionAt..], Version);

@@ -26,12 +26,14 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
             if (!state.HasRing)
                 return directory.Space.HasAmpleRoom;
             int bytes = directory.Journal.Usage.NextFileBytes;
-            return bytes > 0 && directory.Space.HasAmpleRoomFor(bytes);
+            return bytes > 0 && (Volume is not null || directory.Space.HasAmpleRoomFor(bytes));
         }
     }
 
     // The room for the frames that arrive during a release is made before it, while the volume has bandwidth to spare.
     private bool IsGrowthDue => directory.Journal.Usage is { Exists: true } usage && usage.FreeBytes <= usage.FreshBytes / 2 && CanGrow;
+
+    private JournalVolume? Volume => directory.Journal.Volume;
 
     private int PieceBytes => directory.Io.ShareOf(IoClass.Release).Bytes;
 
@@ -50,7 +52,7 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
         bool isLeft;
         lock (state.Gate)
             isLeft = state.Ring[file].HasStaleRecords(beforeMs);
-        for (; isLeft && !directory.IsOffline && goesOn(); directory.Io.Progressed())
+        for (; isLeft && !directory.IsOffline && goesOn(); Progressed())
             await RunBlocking(() => isLeft = ring.Erase(file, PieceBytes));
     }
 
@@ -94,7 +96,8 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
     {
         // An earlier attempt may have left files.
         ring.Delete();
-        long capacity = Math.Max(Limits.JournalBytesMin, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare));
+        long share = Volume?.ShareBytes ?? directory.TotalBytes / Limits.JournalShare,
+            capacity = Math.Max(Limits.JournalBytesMin, Math.Min(configuredBytes, share));
         lock (state.Gate)
             state.Ring.Capacity = capacity;
     }
@@ -102,13 +105,13 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
     private async Task AddAsync()
     {
         RingUsage usage = directory.Journal.Usage;
-        string path = JournalNames.PathOf(directory.Path, usage.Files);
+        string path = JournalNames.PathOf(directory.JournalFolder, usage.Files);
         int bytes = usage.NextFileBytes;
         IFile? zeros = null;
         try
         {
-            await RunBlocking(() => zeros = Begin(path));
-            for (int at = 0; at < bytes && !IsStopped; directory.Io.Progressed())
+            await RunBlocking(() => zeros = Begin(path, bytes));
+            for (int at = 0; at < bytes && !IsStopped; Progressed())
                 await RunBlocking(() => at += Write(zeros!, at, Math.Min(PieceBytes, bytes - at)));
             if (!IsStopped)
                 await RunBlocking(() => Complete(zeros!, path, usage.Files, bytes));
@@ -122,9 +125,10 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
             directory.Journal.Rounds.Resume();
     }
 
-    private IFile Begin(string path)
+    private IFile Begin(string path, int bytes)
     {
         directory.Files.Open(path, FileOpen.CreateEmpty).Dispose();
+        Volume?.RequireRoom(path, bytes);
         return directory.Files.OpenDirect(path, writesThrough: false);
     }
 
@@ -132,15 +136,23 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
     {
         ReadOnlySpan<byte> zeros = JournalFile.Zeros(bytesMax);
         file.Write(position, zeros);
-        directory.Written(zeros.Length);
+        if (Volume is null)
+            directory.Written(zeros.Length);
         return zeros.Length;
     }
 
     private void Complete(IFile zeros, string path, int number, int bytes)
     {
         zeros.Flush();
-        directory.Files.FlushDirectory(directory.Path);
+        directory.Files.FlushDirectory(directory.JournalFolder);
         ring.Add(new JournalFile(directory.Files.OpenDirect(path, writesThrough: true), path, number), bytes);
+    }
+
+    // Writes to a volume of its own say nothing about that of the logs, but they show that the logs which wait for room will get it.
+    private void Progressed()
+    {
+        if (Volume is null || directory.Journal.Rounds.IsHeld)
+            directory.Io.Progressed();
     }
 
     private Task RunBlocking(Action work) => directory.Scheduler.RunBlockingOn(thread, work);

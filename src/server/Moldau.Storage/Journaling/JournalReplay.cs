@@ -13,8 +13,9 @@ namespace Moldau.Storage.Journaling;
 /// repeats that. What is intact of a corrupt journal is replayed too, and the node then counts as one that may have lost records.
 /// </summary>
 /// <param name="directory">The directory.</param>
+/// <param name="site">Where its journal is.</param>
 /// <param name="logs">The logs of all directories: somebody may have moved a folder since the crash.</param>
-internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartition, FoundLog> logs)
+internal sealed class JournalReplay(LogDirectory directory, JournalSite site, ILookup<TopicPartition, FoundLog> logs)
 {
     private const string Remedy =
         "the intact entries of the journal are replayed. Acknowledged records may be missing, and are copied from other replicas if there are any";
@@ -44,7 +45,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
                     directory.Runs.Add(LossSign.JournalDamaged, directory.Path);
             }
 
-            if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
+            if (JournalContent.Read(directory.Files, site) is not { } content)
                 return;
             var restore = new JournalRestore(directory.Files, directory.Path, content, directory.Findings.WasClean, Ends);
             await directory.RunBlocking(() =>
@@ -76,7 +77,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         // A kill may have left a header unflushed. The frames that it makes void must not return when the later files are gone.
         foreach (string path in content.Paths)
             directory.Files.FlushIfPresent(path);
-        JournalNames.Delete(directory.Files, directory.Path, content.Paths);
+        JournalNames.Delete(directory.Files, directory.Path, directory.Journal.Volume?.Folder, content.Paths);
         directory.Journal.ReplayedId = content.JournalId;
         LogMessages.JournalReplayed(directory.Logger, directory.Path, restore.Replayed, restore.MissingBytes);
     }

@@ -54,6 +54,14 @@ internal sealed class JournalRestore(
     /// <summary>Gets the bytes that the segments lacked.</summary>
     public long MissingBytes => restores.Values.Sum(static logs => logs.Sum(static log => log.MissingBytes));
 
+    private EpochTrust Trust =>
+        content switch
+        {
+            { Damage.Count: > 0 } => EpochTrust.Doubtful,
+            { Site.IsApart: true } => EpochTrust.Likely,
+            _ => EpochTrust.Latest,
+        };
+
     /// <summary>Replays the journal durably. Blocking.</summary>
     /// <param name="foldersOf">Returns the folders of a partition, which somebody may have moved to other directories.</param>
     /// <param name="forEach">Runs work for some partitions, perhaps on several threads, and returns when it is done.</param>
@@ -85,7 +93,7 @@ internal sealed class JournalRestore(
             isLost &= isHere && own.Count == 0 && isOfLastRun;
             if (own.Count == 0)
                 continue;
-            restores[partition].Add(new LogRestore(files, folder, marks, isJournalIntact: content.Damage.Count == 0));
+            restores[partition].Add(new LogRestore(files, folder, marks, Trust));
             if (isHere)
                 NoteIfStale(partition, marks, own);
         }

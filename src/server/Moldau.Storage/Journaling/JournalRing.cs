@@ -24,6 +24,7 @@ internal sealed class JournalRing
     // The first files of the full ones that a release is going to free.
     private int releasing;
     private bool isWriting;
+    private (long Generation, int End) lastFrame = (-1, 0);
 
     /// <summary>Gets whether the ring takes frames.</summary>
     public bool Exists => current is not null;
@@ -42,6 +43,9 @@ internal sealed class JournalRing
 
     /// <summary>Gets the generation of the current file.</summary>
     public long Generation => current?.Generation ?? FirstLive;
+
+    /// <summary>Gets how far the frames and the releases have got.</summary>
+    public RingProgress Progress => new(full is [var oldest, ..] ? oldest.Generation : Generation, lastFrame.Generation, lastFrame.End);
 
     /// <summary>Gets whether a file has frames, also void ones.</summary>
     public bool HasRecords => files.Exists(static each => each.HasRecords);
@@ -125,6 +129,7 @@ internal sealed class JournalRing
         int before = current!.Size;
         current.EndFrame(bytes, roomBytes);
         totalBytes += current.Size - before;
+        lastFrame = (current.Generation, current.Position);
         frames++;
     }
 

@@ -48,6 +48,14 @@ internal sealed class JournalRounds
     /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>
     public long BegunAt => Volatile.Read(ref begunAt);
 
+    /// <summary>
+    /// Gets for how long a frame has been waiting for a volume of its own. The <see cref="IoScheduler"/> does not count such frames, because
+    /// the progress of one volume would hide a stall of the other.
+    /// </summary>
+    public TimeSpan StalledFor => IsApart && BegunAt is > 0 and var begun ? directory.Scheduler.Time.GetElapsedTime(begun) : TimeSpan.Zero;
+
+    private bool IsApart => directory.Journal.Volume is not null;
+
     /// <summary>Gets whether logs wait for room in the ring.</summary>
     public bool IsHeld => Volatile.Read(ref isHeld);
 
@@ -150,14 +158,15 @@ internal sealed class JournalRounds
     private async Task CommitAsync()
     {
         directory.Io.PartitionAwaited();
-        using AwaitedWrite write = directory.Io.BeginAwaited();
+        using AwaitedWrite? write = IsApart ? null : directory.Io.BeginAwaited();
+        TimeSpan began = directory.Io.Now;
         Volatile.Write(ref begunAt, Math.Max(1, directory.Scheduler.Time.GetTimestamp()));
         frameBytes = 0;
         try
         {
             await directory.Scheduler.RunInPlaceOn(thread, commit);
             if (frameBytes > 0)
-                directory.FlushTook(write.Completed(isOneWrite: true));
+                directory.FlushTook(write?.Completed(isOneWrite: true) ?? directory.Io.CompletedElsewhere(began));
         }
         // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
         catch (IOException failure)

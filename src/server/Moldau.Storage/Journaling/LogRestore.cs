@@ -17,8 +17,8 @@ namespace Moldau.Storage.Journaling;
 /// <param name="files">The file system.</param>
 /// <param name="folder">The folder of the log.</param>
 /// <param name="marks">The marks in the folder. Entries of other incarnations are left out.</param>
-/// <param name="isJournalIntact">Whether the last entry with epochs is known to be the latest that was written.</param>
-internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long, long)> marks, bool isJournalIntact)
+/// <param name="trust">What is known about the last entry with epochs.</param>
+internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long, long)> marks, EpochTrust trust)
 {
     private readonly HashSet<string> unflushed = [];
     private byte[] present = [];
@@ -68,7 +68,7 @@ internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long
         foreach (string path in unflushed)
             files.FlushIfPresent(path);
         // Writing the epochs ends with a flush of the folder.
-        if (epochs is not null && (isJournalIntact || IsLaterThanFile(epochs)))
+        if (epochs is not null && ReplacesFile(epochs))
             WriteEpochs(epochs);
         else if (hasNewNames)
             files.FlushDirectory(folder);
@@ -116,9 +116,16 @@ internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long
         }
     }
 
-    private bool IsLaterThanFile(EpochStart[] all) =>
-        all is [.., var latest]
-        && (LeaderEpochCheckpointFile.Read(files, folder, out _) is not [.., var stored] || latest.Epoch.Value > stored.Epoch.Value);
+    private bool ReplacesFile(EpochStart[] all)
+    {
+        if (trust == EpochTrust.Latest)
+            return true;
+        if (all is not [.., var latest])
+            return false;
+        if (LeaderEpochCheckpointFile.Read(files, folder, out _) is not [.., var stored])
+            return true;
+        return latest.Epoch.Value > stored.Epoch.Value || (latest.Epoch.Value == stored.Epoch.Value && trust == EpochTrust.Likely);
+    }
 
     // Returns false if the entries are those of another log.
     private bool TryRestore(string path, JournalEntry[] entries, bool flushes)
@@ -207,4 +214,17 @@ internal sealed class LogRestore(IFileSystem files, string folder, HashSet<(long
 
     private void NoteConflict(string path, int position) =>
         Conflict ??= new FileDamage(path, position, "the journal has other records for this place; those of the segment are kept");
+}
+
+/// <summary>Specifies whether the last entry with the epochs of a log is the latest that was written.</summary>
+internal enum EpochTrust
+{
+    /// <summary>The journal is corrupt. The entry replaces their file only if it has a later epoch.</summary>
+    Doubtful,
+
+    /// <summary>The journal has a volume of its own, which may be a few seconds behind unnoticed. A file with a later epoch stays.</summary>
+    Likely,
+
+    /// <summary>It is the latest.</summary>
+    Latest,
 }

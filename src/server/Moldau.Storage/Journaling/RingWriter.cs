@@ -7,11 +7,14 @@ namespace Moldau.Storage.Journaling;
 /// Writes frames, headers and erasures to the files of the ring. Each asks the <see cref="JournalState"/> where, writes without its lock,
 /// and tells it the result. Thread-safe. Blocking.
 /// </summary>
-internal sealed class RingWriter(LogDirectory directory, JournalState state)
+internal sealed class RingWriter(LogDirectory directory, JournalState state, JournalVolume? volume)
 {
     // Held while headers are written, which happens in the order of their generations. Frames do not wait for it.
     private readonly Lock headersGate = new();
     private Memory<byte> header;
+
+    // What the pointer in the log directory was last given; null while there is none. Used with the lock above.
+    private RingProgress? pointed;
 
     /// <summary>Gets the files in the order of their numbers. Does not block.</summary>
     public JournalFile[] Files
@@ -58,6 +61,18 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
         }
     }
 
+    /// <summary>Tells the log directory how far its ring has got, if that is on another volume.</summary>
+    public void UpdatePointer()
+    {
+        if (volume is null)
+            return;
+        lock (headersGate)
+        {
+            if (state.HasRing && Progress != pointed)
+                WritePointer(volume);
+        }
+    }
+
     /// <summary>Erases the last bytes of the frames that earlier generations have left in a file. Returns whether there are more.</summary>
     public bool Erase(JournalFile file, int bytesMax)
     {
@@ -92,8 +107,27 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
                 state.Ring.Clear();
             }
 
-            JournalNames.Delete(directory.Files, directory.Path, oldestFirst);
+            pointed = null;
+            JournalNames.Delete(directory.Files, directory.Path, volume?.Folder, oldestFirst);
         }
+    }
+
+    private RingProgress Progress
+    {
+        get
+        {
+            lock (state.Gate)
+                return state.Ring.Progress;
+        }
+    }
+
+    private void WritePointer(JournalVolume apart)
+    {
+        JournalPointer pointer;
+        lock (state.Gate)
+            pointer = new JournalPointer(state.Id, state.Ring.Progress, apart.Folder);
+        pointer.Write(directory.Files, directory.Path);
+        pointed = pointer.Progress;
     }
 
     private void Append(JournalFile file, JournalFrame.PackedFrame frame, int roomBytes)
@@ -122,12 +156,22 @@ internal sealed class RingWriter(LogDirectory directory, JournalState state)
     // Gives the next generations to the files that were released or added. Can be repeated after a shortage.
     private void Label()
     {
+        // First, so that a ring which has released more than its pointer says proves an older copy of the log directory.
+        if (volume is not null && pointed is { } known && known.FirstNeeded < Progress.FirstNeeded)
+            WritePointer(volume);
         while (TryLabelNext()) { }
 
         lock (state.Gate)
         {
             if (state.Ring.Exists || state.Ring.Counted < Limits.JournalFilesMin)
                 return;
+        }
+
+        if (volume is not null)
+        {
+            volume.FlushName();
+            WritePointer(volume);
+            directory.Files.FlushDirectory(directory.Path);
         }
 
         MarkerFile.ReplayRequired.Write(directory.Files, directory.Path);

@@ -49,12 +49,20 @@ internal sealed class StoredJournalFile(string path, ReadOnlyMemory<byte> bytes)
     {
         if (!files.FileExists(path))
             return null;
+        return ReadFirst(files, path) is { } first
+            ? new StoredHeader(first.Generation, first.Files)
+            : new StoredHeader(Read(files, path, isRequired: true).Generation, 0);
+    }
+
+    /// <summary>Returns the first frame of a file; null if the file is missing, or its first block has no intact one. Blocking.</summary>
+    public static StoredFrame? ReadFirst(IFileSystem files, string path)
+    {
+        if (!files.FileExists(path))
+            return null;
         byte[] block = new byte[Limits.BlockBytes];
         using (IFile file = files.Open(path, FileOpen.Read))
             file.ReadFully(0, block);
-        return StoredFrame.At(block, 0) is { } first
-            ? new StoredHeader(first.Generation, first.Files)
-            : new StoredHeader(Read(files, path, isRequired: true).Generation, 0);
+        return StoredFrame.At(block, 0);
     }
 
     /// <summary>Returns the damaged bytes before the frame with an index; usually none.</summary>

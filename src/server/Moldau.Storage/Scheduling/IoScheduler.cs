@@ -71,7 +71,7 @@ public sealed class IoScheduler
         : meter.BytesPerSecond is > 0 and var delivered ? Math.Max(LeastShare.Bytes, (long)delivered / Limits.YieldingShare)
         : Limits.YieldingBytesPerSecond;
 
-    /// <inheritdoc cref="LogDirectory.StalledFor"/>
+    /// <summary>Gets for how long writes have been awaited without any reaching the volume of the logs; zero if none is awaited.</summary>
     internal TimeSpan StalledFor =>
         Volatile.Read(ref awaitedSince) is not Idle and var since ? Since(Math.Max(since, Volatile.Read(ref progressAt))) : TimeSpan.Zero;
 
@@ -151,6 +151,14 @@ public sealed class IoScheduler
         TimeSpan now = Now;
         Volatile.Write(ref progressAt, now.Ticks);
         meter.Wrote(now, now - began, isOneWrite);
+        return now - began;
+    }
+
+    /// <summary>Records a frame of a journal that has a volume of its own. Returns the duration of the write.</summary>
+    internal TimeSpan CompletedElsewhere(TimeSpan began)
+    {
+        TimeSpan now = Now;
+        meter.WroteElsewhere(now, now - began);
         return now - began;
     }
 

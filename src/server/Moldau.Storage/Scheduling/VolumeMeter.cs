@@ -78,6 +78,13 @@ internal sealed class VolumeMeter(Func<IBlockDevice?> deviceOf)
         }
     }
 
+    /// <summary>Records a frame on another volume, which tells the latency of the journal and nothing about this device.</summary>
+    public void WroteElsewhere(TimeSpan now, TimeSpan took)
+    {
+        lock (gate)
+            fastestFrame.Add(now, 1.0 / Math.Max(1, took.Ticks));
+    }
+
     /// <summary>Ends a period of about a second, and returns whether writes have queued in it; null if it is not over.</summary>
     /// <param name="now">The time.</param>
     /// <param name="isOverloaded">Whether producers wait for room.</param>

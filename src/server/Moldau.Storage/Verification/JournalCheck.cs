@@ -18,7 +18,9 @@ internal static class JournalCheck
             string path = JournalNames.PathOf(directory, 0);
             try
             {
-                if (JournalContent.Read(disk, directory) is not { } content)
+                // The configuration of the node is not known here, and nothing is written.
+                var site = JournalSite.Find(disk, directory, JournalPointer.Read(disk, directory)?.Folder);
+                if (JournalContent.Read(disk, site) is not { } content)
                     continue;
                 isAny = true;
                 bool wasClean = CleanShutdownFile.Exists(disk, directory);
@@ -30,10 +32,11 @@ internal static class JournalCheck
                 );
                 // For the forecast of the start, which finds no journal any more.
                 ProvenEndFile.Write(replayed, directory, ends);
-                JournalNames.Delete(replayed, directory, content.Paths);
+                JournalNames.Delete(replayed, directory, site.IsApart ? site.Folder : null, content.Paths);
                 if (!wasClean)
-                    restore.Damage.ForEach(each => findings.Damage(each, Corrupt));
-                findings.Note(path, Describe(restore), Response.Removed("after its replay"));
+                    restore.Damage.ForEach(each => findings.Damage(each, site.IsMissing ? Missing : Corrupt));
+                if (!site.IsMissing)
+                    findings.Note(path, Describe(restore), Response.Removed("after its replay"));
             }
             catch (IOException broken)
             {
@@ -45,6 +48,8 @@ internal static class JournalCheck
     }
 
     private static Response Corrupt => Response.Ignored("the rest of the journal is replayed, and the node may have lost records");
+
+    private static Response Missing => Response.Kept("the node does not start until the volume is mounted, or the loss is accepted");
 
     private static string Describe(JournalRestore restore) =>
         restore.Stale.Count > 0

@@ -41,6 +41,8 @@ internal sealed class StartForecast(DryRunFileSystem files)
             Directories = directories,
             FlushPolicy = FlushPolicy.PageCache,
             WaitsForMetadata = true,
+            // JournalCheck has reported a journal that cannot be replayed.
+            IsJournalGivenUp = static _ => true,
         };
         try
         {

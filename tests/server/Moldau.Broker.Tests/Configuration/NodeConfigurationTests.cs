@@ -40,6 +40,14 @@ public sealed class NodeConfigurationTests
         "process.roles=broker,observer",
         "Invalid value broker,observer for configuration process.roles: 'observer' is not one of: broker, controller"
     )]
+    [InlineData(
+        "moldau.journal.dir=journal",
+        "Invalid value journal for configuration moldau.journal.dir: it must be one absolute path of at most 1000 characters"
+    )]
+    [InlineData(
+        "moldau.journal.dir=/tmp/kraft-combined-logs/journal",
+        "Invalid value /tmp/kraft-combined-logs/journal for configuration moldau.journal.dir: it must be outside of the log directory /tmp/kraft-combined-logs, on a volume of its own"
+    )]
     [InlineData("log.dirs=", "Invalid value  for configuration log.dirs: at least one directory is required")]
     [InlineData(
         "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",

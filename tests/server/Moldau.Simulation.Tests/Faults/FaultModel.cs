@@ -104,6 +104,18 @@ internal static class FaultModel
             Play = static run => run.Disks.RollBackAsync(),
             Tests = typeof(Rewinds.RewindTests),
         },
+        new(Tolerated, "The journal's own volume is lost or replaced after a graceful shutdown", "The node needs nothing from it.")
+        {
+            Tests = typeof(JournalVolumeTests),
+        },
+        new(
+            Tolerated,
+            "The journal's own volume, or the volume of its logs, is rolled back within one run while the other replicas are in sync",
+            "The node replays what applies, and [copies the rest](recovery.md#the-journal-is-lost) from the other replicas."
+        )
+        {
+            Tests = typeof(JournalVolumeTests),
+        },
         new(
             Tolerated,
             "All volumes of an idle cluster are restored from snapshots taken seconds apart",
@@ -151,6 +163,14 @@ internal static class FaultModel
         },
         new(
             Detected,
+            "After a crash, the journal's own volume is not mounted, empty, another node's, or from another run",
+            "The node [does not start](recovery.md#the-journals-volume-is-missing) until you mount the right volume, or give the journal up."
+        )
+        {
+            Tests = typeof(JournalVolumeTests),
+        },
+        new(
+            Detected,
             "All copies of a batch are corrupt",
             "Consumers get an error there until you [accept the gap](../runbooks/corruption.md)."
         )
@@ -183,7 +203,7 @@ internal static class FaultModel
         },
         new(
             Outside,
-            "All copies go back in time together, without a backup. That includes an only replica that is rolled back within one run of its broker",
+            "All copies go back in time together, without a backup. That includes an only replica, or its journal, that is rolled back within one run of its broker",
             "The cluster serves the earlier state, and uses offsets again."
         ),
         new(

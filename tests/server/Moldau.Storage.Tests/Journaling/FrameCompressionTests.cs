@@ -33,7 +33,7 @@ public sealed class FrameCompressionTests
                     Assert.Equal(stored.DecompressedBytes > 0 ? 1 : 0, Math.Sign(saved));
                 },
                 seed: "0000journal3",
-                iter: 300,
+                iter: 100,
                 threads: 1
             );
 

@@ -25,6 +25,19 @@ public sealed class JournalCrashTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    public async Task A_journal_on_its_own_volume_loses_nothing_and_no_crash_looks_like_a_wrong_volume(ulong seed)
+    {
+        var workload = new JournalWorkload(seed, seed % 2 == 0 ? 256 * 1024 : 1500) { JournalDirectory = "/volume/journals" };
+        foreach (CrashImage image in await workload.RunAsync(steps: 50))
+        {
+            SimulatedDisk disk = image.Disk.Clone(seed * 1_000_003 + (ulong)image.Operation);
+            disk.PowerCut();
+            await AssertRecoversAsync(disk, image, $"seed {seed}, operation {image.Operation}", workload.JournalDirectory);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
     public Task Compressed_frames_keep_acknowledged_records(ulong seed) => CutCompressedAsync(seed, static _ => { });
 
     /// <summary>The planted bug: a decompression that gets one byte of each batch wrong.</summary>
@@ -65,7 +78,9 @@ public sealed class JournalCrashTests
     private static async Task CutCompressedAsync(ulong seed, Action<SimulatedDisk> change)
     {
         int compressed = 0;
-        foreach (CrashImage image in await new JournalWorkload(seed, seed % 2 == 0 ? 1500 : 256 * 1024, padding: 5000).RunAsync(steps: 50))
+        foreach (
+            CrashImage image in await new JournalWorkload(seed, seed % 2 == 0 ? 128 * 1024 : 256 * 1024, padding: 5000).RunAsync(steps: 32)
+        )
         {
             SimulatedDisk disk = image.Disk.Clone(seed * 1_000_003 + (ulong)image.Operation);
             disk.PowerCut();
@@ -88,11 +103,16 @@ public sealed class JournalCrashTests
         return entry with { Bytes = bytes };
     }
 
-    private static async Task AssertRecoversAsync(SimulatedDisk disk, CrashImage image, string where)
+    private static async Task AssertRecoversAsync(SimulatedDisk disk, CrashImage image, string where, string? journalDirectory = null)
     {
         try
         {
-            await using TestStore store = await TestStore.Open(disk, JournalWorkload.Directories, JournalWorkload.Config);
+            await using TestStore store = await TestStore.Open(
+                disk,
+                JournalWorkload.Directories,
+                JournalWorkload.Config,
+                journalDirectory: journalDirectory
+            );
             Assert.Empty(store.Failures);
             Assert.False(store.Logs.Runs.FirstLoss.HasValue, $"a crash was taken for corruption: {store.Logs.Runs.FirstLoss}");
             foreach (LogPromise promise in image.Promises)

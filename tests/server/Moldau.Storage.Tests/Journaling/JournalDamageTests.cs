@@ -138,8 +138,8 @@ public sealed class JournalDamageTests
         CutPower(log);
         Damage("flipped bit", First);
 
-        var restore = new LogRestore(disk, "/one/a-0", JournalMark.FindIn(disk, "/one/a-0"), isJournalIntact: false);
-        restore.Write(JournalContent.Read(disk, "/one")!.ReadEntries().Single()[log.Partition], flushes: true);
+        var restore = new LogRestore(disk, "/one/a-0", JournalMark.FindIn(disk, "/one/a-0"), EpochTrust.Doubtful);
+        restore.Write(disk.Journal().ReadEntries().Single()[log.Partition], flushes: true);
 
         Array.Clear(whole, 3 * BatchBytes, BatchBytes);
         Assert.Equal(whole, disk.Bytes(SegmentOf("a")));

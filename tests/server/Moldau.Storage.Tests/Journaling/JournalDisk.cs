@@ -54,6 +54,21 @@ internal static class JournalDisk
 
     public static IReadOnlyList<StoredFrame> Frames(this SimulatedDisk disk) => StoredJournalFile.Read(disk, First, false).Frames;
 
+    /// <summary>Returns the journal in <c>/one</c>.</summary>
+    public static JournalContent Journal(this IFileSystem disk) => JournalContent.Read(disk, JournalSite.Find(disk, "/one", null))!;
+
+    /// <summary>Gives log directories their ids, which name their folders on a volume for journals.</summary>
+    public static void Format(this IFileSystem disk, string directories)
+    {
+        foreach ((int index, string directory) in directories.Split(',').Index())
+        {
+            disk.CreateDirectory(directory);
+            new MetaProperties("cluster", (BrokerId)1, new Uuid(9, index)).Write(disk, directory);
+        }
+
+        disk.FlushDirectory("/");
+    }
+
     /// <summary>Returns all bytes in the files of a journal.</summary>
     public static IEnumerable<byte[]> RingOf(this IFileSystem disk, string directory) =>
         JournalNames.PathsIn(directory).Where(disk.FileExists).Select(disk.Bytes);

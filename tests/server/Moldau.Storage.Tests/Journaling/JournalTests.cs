@@ -76,7 +76,7 @@ public sealed class JournalTests
             log.AppendAsLeader(isCompressible ? TestBatch.Sized(200_000) : JournalDisk.Noise(200_000), Client);
         CutPower(log);
 
-        Assert.Equal(parts, JournalContent.Read(disk, "/one")!.ReadEntries().Count());
+        Assert.Equal(parts, disk.Journal().ReadEntries().Count());
         Assert.Equal(Records + 250, await EndAfterStartAsync());
     }
 

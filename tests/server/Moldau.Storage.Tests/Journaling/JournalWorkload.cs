@@ -30,11 +30,23 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes, int padding 
     private readonly Dictionary<string, Expected> logs = [];
     private TestStore store = null!;
 
+    /// <summary>Gets the folder for the journals; null keeps them in their directories.</summary>
+    public string? JournalDirectory { get; init; }
+
     /// <summary>Runs the workload, and returns an image before each operation that changes the disk.</summary>
     public async Task<List<CrashImage>> RunAsync(int steps)
     {
         List<CrashImage> images = [];
-        store = await TestStore.Open(disk, Directories, config, journalBytes: journalBytes, seed: seed + 1);
+        if (JournalDirectory is not null)
+            disk.Format(Directories);
+        store = await TestStore.Open(
+            disk,
+            Directories,
+            config,
+            journalBytes: journalBytes,
+            seed: seed + 1,
+            journalDirectory: JournalDirectory
+        );
         disk.BeforeOperation += operation =>
         {
             if (operation.Kind != DiskOperationKind.Read)

@@ -266,10 +266,7 @@ public sealed class RollAndEpochTests
     }
 
     private void Replay() =>
-        new JournalRestore(disk, "/one", JournalContent.Read(disk, "/one")!, wasClean: false, []).Run(
-            static _ => ["/one/a-0"],
-            Array.ForEach
-        );
+        new JournalRestore(disk, "/one", disk.Journal(), wasClean: false, []).Run(static _ => ["/one/a-0"], Array.ForEach);
 
     // Only the ring has the second record, the roll after it, and epoch 2 with its record.
     private async Task<TestStore> WriteAsync(string directories = "/one")

@@ -3,6 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Membership;
+using Moldau.Broker.Recovery.Starting;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Parts;
@@ -83,6 +84,14 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
         catch (DuplicateLogException duplicate)
         {
             throw new NodeStartException(duplicate.Message, duplicate);
+        }
+        catch (JournalMissingException missing)
+        {
+            throw new NodeStartException(
+                $"{missing.Message} If the journal is lost for good, the node can start without it, and copies what it lacks from other "
+                    + $"replicas if there are any. To give the journal up, set {LossOverrides.SettingForJournal(missing.Code)}",
+                missing
+            );
         }
     }
 

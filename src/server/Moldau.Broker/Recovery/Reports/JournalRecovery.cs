@@ -35,7 +35,7 @@ internal sealed class JournalRecovery(int nodeId, Uuid incarnation, DamageTable 
         {
             foreach (LogDirectory directory in store.AllDirectories.Where(static each => !each.IsOffline))
             {
-                DamagedFile[] files = [.. found.Where(file => IsIn(directory, file.Path))];
+                DamagedFile[] files = [.. found.Where(file => IsIn(directory.Path, file.Path) || IsIn(directory.JournalFolder, file.Path))];
                 if (files.Length == 0)
                     continue;
                 IEnumerable<PartitionLog> logs = store.LogsWhere(static log => log.Partition.Topic != TopicNames.ClusterMetadata);
@@ -63,8 +63,8 @@ internal sealed class JournalRecovery(int nodeId, Uuid incarnation, DamageTable 
             damage.Report(file with { IsRepaired = true, Remedy = Remedy });
     }
 
-    private static bool IsIn(LogDirectory directory, string path) =>
-        path.StartsWith(Path.TrimEndingDirectorySeparator(directory.Path) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+    private static bool IsIn(string folder, string path) =>
+        path.StartsWith(Path.TrimEndingDirectorySeparator(folder) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     // A replica that was deleted or has moved to another broker needs nothing.
     private bool IsComplete(MetadataImage image, TopicPartition partition) =>

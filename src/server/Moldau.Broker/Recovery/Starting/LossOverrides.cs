@@ -19,7 +19,10 @@ internal sealed partial class LossOverrides(NodeOptions options, ILogger logger)
     public static string SettingFor(IEnumerable<TopicPartition> partitions, string code) =>
         $"{MoldauKeys.RecoveryAcceptLoss.Name}={LossAcceptance.ValueFor(partitions, code)}";
 
-    /// <inheritdoc cref="LossAcceptance.Covers"/>
+    /// <summary>Returns the setting that covers the missing journals of an incident.</summary>
+    public static string SettingForJournal(string code) => $"{MoldauKeys.RecoveryAcceptLoss.Name}={LossAcceptance.Journal}@{code}";
+
+    /// <inheritdoc cref="LossAcceptance.Covers(TopicPartition, string)"/>
     public bool Covers(TopicPartition partition, string code) => acceptance.Covers(partition, code);
 
     /// <summary>Records that the broker goes on because the setting names a partition.</summary>
@@ -38,10 +41,12 @@ internal sealed partial class LossOverrides(NodeOptions options, ILogger logger)
     }
 
     /// <summary>Logs the names in the setting that have had no effect.</summary>
-    public void ReportUnused()
+    /// <param name="hasLostJournal">Whether this start has gone on without a journal.</param>
+    public void ReportUnused(bool hasLostJournal)
     {
+        IEnumerable<string> used = accepted.Select(static each => $"{each}").Concat(hasLostJournal ? [LossAcceptance.Journal] : []);
         IEnumerable<string> items = options.Values.Get(MoldauKeys.RecoveryAcceptLoss) ?? [];
-        string[] unused = [.. items.Select(static item => item.Split('@')[0].Trim()).Except(accepted.Select(static each => $"{each}"))];
+        string[] unused = [.. items.Select(static item => item.Split('@')[0].Trim()).Except(used)];
         if (unused.Length > 0)
             Unused(logger, string.Join(", ", unused));
     }

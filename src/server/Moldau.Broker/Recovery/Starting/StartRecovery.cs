@@ -80,7 +80,7 @@ internal sealed class StartRecovery(
             held.Overrides.ReportUse();
         }
 
-        held.Overrides.ReportUnused();
+        held.Overrides.ReportUnused(hasLostJournal: store.Directories.Any(static each => each.HasLostJournal));
         if (store.Runs.Claim is { Basis: ClaimBasis.None } claim)
             node.Logger.LossAdmitted(store.Runs.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
     }

@@ -29,13 +29,23 @@ public static class MoldauKeys
         Medium(ReadOnly, "The object store: a folder, or a URL such as `s3://bucket/prod`. It turns on `remote.log.storage.system.enable`.")
     );
 
+    public static readonly ConfigKey<string?> JournalDir = Section.String(
+        "moldau.journal.dir",
+        null,
+        null,
+        Medium(
+            ReadOnly,
+            "An absolute path on a separate volume for the journals of all log directories, so that their own volumes get each byte only once. By default each log directory holds its journal. After a crash, the node does not start without that volume."
+        )
+    );
+
     public static readonly ConfigKey<int> JournalBytes = Section.Int(
         "moldau.journal.bytes",
         512 * 1024 * 1024,
         ConfigRule.Between(0, 1024 * 1024 * 1024),
         Low(
             ReadOnly,
-            "The largest size of the journal in each log directory, through which one flush makes small writes to many partitions durable. Within this limit and a 32nd of the volume, it grows with the traffic. 0 flushes each partition by itself."
+            "The largest size of the journal of each log directory, through which one flush makes small writes to many partitions durable. Within this limit and a 32nd of the volume, or its share of half of `moldau.journal.dir`, it grows with the traffic. 0 flushes each partition by itself."
         )
     );
 
@@ -73,7 +83,7 @@ public static class MoldauKeys
         null,
         Low(
             ReadOnly,
-            "Lets this broker serve partitions that it holds back because they may lack acknowledged records. The value lists the partitions and ends with the code from the broker's message, as in `orders-0,orders-3@1a2b3c4d`. It covers no other partition and no later incident."
+            "Lets this broker serve partitions that it holds back because they may lack acknowledged records. The value lists the partitions and ends with the code from the broker's message, as in `orders-0,orders-3@1a2b3c4d`. The name `journal` gives up the lost volume of `moldau.journal.dir`. It covers no other partition and no later incident."
         )
     );
 
