@@ -26,6 +26,14 @@ storage:
   # Default: that of the Kubernetes cluster.
   className: ""
 
+# A second volume for the journal of each node, so that the first gets each byte only once. It needs bandwidth, and little space.
+# Kubernetes does not let an upgrade change these: the manual has a recipe to add or remove the volumes.
+journal:
+  enabled: false
+  size: 2Gi
+  # Default: that of storage.
+  className: ""
+
 # A node derives its memory budget from the limit.
 resources:
   requests: {cpu: 500m, memory: 2Gi}

@@ -35,15 +35,15 @@ priorityClassName: {{ quote . }}
 {{ merge (dict "app.kubernetes.io/component" (last .)) (include "moldau.releaseLabels" $ | fromYaml) ($.Values.jobs.labels | default dict) | toJson }}
 {{- end }}
 
-{{/* The volume of a node, as the spec of its claim. */}}
+{{/* A volume of a node, as the spec of its claim. Takes its className and size. */}}
 {{- define "moldau.claim" -}}
 accessModes: [ReadWriteOnce]
-{{- with .Values.storage.className }}
+{{- with .className }}
 storageClassName: {{ quote . }}
 {{- end }}
 resources:
   requests:
-    storage: {{ quote .Values.storage.size }}
+    storage: {{ quote .size }}
 {{- end }}
 
 {{/* What all containers share. It ends with the volume mounts, to which a container can add. */}}

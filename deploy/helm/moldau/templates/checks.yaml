@@ -38,6 +38,10 @@
   {{- fail "mtls.enabled and mtls.trustConfigMap go together" }}
 {{- end }}
 
+{{- if and (.Values.journal).className (not (.Values.journal).enabled) }}
+  {{- fail "journal.className needs journal.enabled=true" }}
+{{- end }}
+
 {{- $external := .Values.external }}
 {{- if and (not $external.enabled) (or $external.host $external.hosts) }}
   {{- fail "external.host and external.hosts need external.enabled=true" }}
@@ -84,7 +88,8 @@
 {{- $owned := dict
   "node.id" "replicas" "broker.id" "replicas" "process.roles" "replicas" "controller.quorum.voters" "replicas" "log.dirs" "storage"
   "listeners" "external" "advertised.listeners" "external" "super.users" "auth.superUsers" "moldau.store" "store.url"
-  "moldau.console.listener" "console.enabled" "moldau.registry.listener" "registry.enabled" "moldau.metrics.listener" "metrics" }}
+  "moldau.console.listener" "console.enabled" "moldau.registry.listener" "registry.enabled" "moldau.metrics.listener" "metrics"
+  "moldau.journal.dir" "journal.enabled" }}
 {{- range $key, $_ := .Values.config }}
   {{- with get $owned $key }}
     {{- fail (printf "config: the chart sets %s; see the value %s" $key .) }}

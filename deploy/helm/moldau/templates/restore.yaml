@@ -31,7 +31,7 @@ metadata:
   labels:
     {{- include "moldau.nodeLabels" $ | nindent 4 }}
 spec:
-  {{- include "moldau.claim" $ | nindent 2 }}
+  {{- include "moldau.claim" $.Values.storage | nindent 2 }}
 {{- end }}
 ---
 # The restore takes the ids, the roles and the voters from these files. No node runs with them.

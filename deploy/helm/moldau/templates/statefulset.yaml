@@ -1,6 +1,8 @@
 {{- $name := include "moldau.name" . }}
 {{- $superUsers := concat (list "User:admin" (printf "User:%s" (include "moldau.subject" .))) .Values.auth.superUsers }}
 {{- $mtls := (.Values.mtls).enabled }}
+{{- /* --reuse-values leaves out the values that an earlier version of the chart did not have. */}}
+{{- $journal := merge (deepCopy (.Values.journal | default dict)) (dict "size" "2Gi" "className" .Values.storage.className) }}
 {{- /* A change of these restarts the pods, one after the other. */}}
 {{- $annotations := dict }}
 {{- if eq .Values.tls.mode "generated" }}
@@ -65,6 +67,9 @@ spec:
             - --quiet
             - --log-format={{ .Values.logFormat }}
             - --data=/app/data
+            {{- if $journal.enabled }}
+            - --set=moldau.journal.dir=/app/journal
+            {{- end }}
             - --metrics=0.0.0.0:9404
             {{- if .Values.console.enabled }}
             - --console=https://0.0.0.0:8443
@@ -194,6 +199,9 @@ spec:
           resources: {{ toJson .Values.resources }}
           {{- include "moldau.container" . | nindent 10 }}
             - {name: data, mountPath: /app/data}
+            {{- if $journal.enabled }}
+            - {name: journal, mountPath: /app/journal}
+            {{- end }}
             {{- if $mtls }}
             - {name: client-ca, mountPath: /client-ca, readOnly: true}
             {{- end }}
@@ -218,7 +226,15 @@ spec:
       metadata:
         name: data
       spec:
-        {{- include "moldau.claim" . | nindent 8 }}
+        {{- include "moldau.claim" .Values.storage | nindent 8 }}
+    {{- if $journal.enabled }}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: journal
+      spec:
+        {{- include "moldau.claim" $journal | nindent 8 }}
+    {{- end }}
 {{- if .Values.disruptionBudget.enabled }}
 ---
 apiVersion: policy/v1

@@ -20,6 +20,8 @@ public sealed partial class ChartTemplateTests : IDisposable
     [InlineData("enabled=false", "parent chart")]
     [InlineData("mtls.enabled=true", "mtls.trustConfigMap")]
     [InlineData("restore.enabled=true,store.url=s3://bucket/prod", "backup.secret")]
+    [InlineData("journal.className=fast", "journal.enabled")]
+    [InlineData("config.moldau\\.journal\\.dir=/tmp", "journal.enabled")]
     [InlineData("replicas=2", "replicas")]
     [InlineData("replica=4", "replica")]
     [InlineData("tls.mode=none", "mode")]
@@ -60,6 +62,18 @@ public sealed partial class ChartTemplateTests : IDisposable
             .Single()
             .Value;
         Assert.Equal(version, $"{YamlFile.Read("helm", "moldau", "Chart.yaml")[0]["appVersion"]}");
+    }
+
+    [Fact]
+    public async Task The_journal_gets_a_claim_of_its_own_with_the_class_of_the_data()
+    {
+        YamlNode nodes = One(await RenderAsync("journal.enabled=true,storage.className=gp3"), "StatefulSet")["spec"];
+        YamlNode container = nodes["template"]["spec"]["containers"][0],
+            claim = nodes["volumeClaimTemplates"][1];
+        YamlNode mount = ((YamlSequenceNode)container["volumeMounts"]).Single(each => each["name"].Equals(claim["metadata"]["name"]));
+
+        Assert.Contains($"--set=moldau.journal.dir={mount["mountPath"]}", container["args"].Texts());
+        Assert.Equal("gp3 2Gi", $"{claim["spec"]["storageClassName"]} {claim["spec"]["resources"]["requests"]["storage"]}");
     }
 
     [Fact]
