@@ -83,9 +83,16 @@ internal sealed class CloudBench(CloudOptions options, Region region, CloudRepor
     /// <summary>Starts a cluster for the first cell, and takes cells from the queue while the cluster suits them and is healthy.</summary>
     private async Task UseClusterAsync(string broker, NodeProgram[] programs, Queue<CloudCell> cells)
     {
-        (int Nodes, string FileSystem) shape = ShapeOf(cells.Peek());
+        (int Nodes, string FileSystem, bool HasJournalVolume) shape = ShapeOf(cells.Peek());
         VolumeLimits? own = cells.Peek().Volume;
-        await using var cluster = new CloudCluster(region, options with { Volume = own ?? options.Volume });
+        await using var cluster = new CloudCluster(
+            region,
+            options with
+            {
+                Volume = own ?? options.Volume,
+                HasJournalVolume = shape.HasJournalVolume,
+            }
+        );
         await cluster.StartAsync(programs[..shape.Nodes], shape.FileSystem);
         while (await TryMeasureAsync(broker, cluster, cells.Dequeue()))
         {
@@ -100,7 +107,8 @@ internal sealed class CloudBench(CloudOptions options, Region region, CloudRepor
         }
     }
 
-    private (int Nodes, string FileSystem) ShapeOf(CloudCell cell) => (cell.Nodes, cell.FileSystem ?? options.FileSystem);
+    private (int Nodes, string FileSystem, bool HasJournalVolume) ShapeOf(CloudCell cell) =>
+        (cell.Nodes, cell.FileSystem ?? options.FileSystem, cell.HasJournalVolume || options.HasJournalVolume);
 
     private async Task<bool> TryMeasureAsync(string broker, CloudCluster cluster, CloudCell cell)
     {

@@ -8,12 +8,15 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
 {
     public const int RecordBytes = 1000;
 
+    private const long JournalVolumeBytes = 2L << 30;
+
     private const int Port = 9092,
         DefaultLingerMs = 5;
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-cloud-").FullName;
     private readonly List<NodeProcess> nodes = [];
-    private readonly List<Volume> volumes = [];
+    private readonly List<Volume> volumes = [],
+        journalVolumes = [];
     private bool isWarm;
 
     public CloudOptions Options => options;
@@ -28,12 +31,12 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
     public double Slowness { get; private set; } = 1;
 
     /// <summary>Gets the mean counts of the volumes.</summary>
-    public VolumeCounts Counts =>
-        new(
-            volumes.Average(static each => each.Queue.Counts.Writes),
-            volumes.Average(static each => each.Queue.Counts.WrittenBytes),
-            volumes.Average(static each => each.Queue.Counts.ReadBytes)
-        );
+    public VolumeCounts Counts => MeanOf(volumes);
+
+    /// <summary>Gets the mean counts of the volumes for journals; zeros if there are none.</summary>
+    public VolumeCounts JournalCounts => journalVolumes.Count > 0 ? MeanOf(journalVolumes) : default;
+
+    private IEnumerable<Volume> AllVolumes => volumes.Concat(journalVolumes);
 
     /// <summary>Starts a node of each program, and waits until all are brokers of one cluster.</summary>
     public async Task StartAsync(IReadOnlyList<NodeProgram> programs, string fileSystem)
@@ -44,6 +47,8 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
             var setup = new NodeSetup(Path.Combine(folder, $"{host.Id}"), Port) { Settings = options.Settings };
             volumes.Add(new Volume(host, setup.Folder));
             await volumes[^1].MountAsync(fileSystem, options.VolumeBytes);
+            if (options.HasJournalVolume)
+                setup = await AddJournalVolumeAsync(host, program, setup, fileSystem);
             nodes.Add(new NodeProcess(new HostedProgram(program, host, volumes[^1], hosts), setup));
             if (options.ShowsLogs)
                 nodes[^1].Said += line => Console.Error.WriteLine($"node {host.Id}: {line}");
@@ -84,10 +89,14 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
         Slowness = times;
         SetVolumes(options.Volume.Slowed(times));
         SetRoundTrips(options.RoundTripMs * times, options.RoundTripMs * times);
-        return Task.WhenAll(volumes.Select(volume => volume.ScaleReadTargetAsync(times)));
+        return Task.WhenAll(AllVolumes.Select(volume => volume.ScaleReadTargetAsync(times)));
     }
 
-    public void SetVolumes(VolumeLimits limits) => volumes.ForEach(volume => volume.Queue.Limits = limits);
+    public void SetVolumes(VolumeLimits limits)
+    {
+        foreach (Volume volume in AllVolumes)
+            volume.Queue.Limits = limits;
+    }
 
     public void SetRoundTrips(double betweenNodesMs, double toClientsMs) => region.Network.SetRoundTrips(betweenNodesMs, toClientsMs);
 
@@ -116,7 +125,28 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
         SetVolumes(VolumeLimits.None);
         foreach (NodeProcess node in nodes)
             await node.DisposeAsync();
-        await Task.WhenAll(volumes.Select(static volume => volume.DisposeAsync().AsTask()));
+        await Task.WhenAll(AllVolumes.Select(static volume => volume.DisposeAsync().AsTask()));
         Directory.Delete(folder, recursive: true);
+    }
+
+    private static VolumeCounts MeanOf(List<Volume> some) =>
+        new(
+            some.Average(static each => each.Queue.Counts.Writes),
+            some.Average(static each => each.Queue.Counts.WrittenBytes),
+            some.Average(static each => each.Queue.Counts.ReadBytes)
+        );
+
+    // Apache Kafka has no use for it.
+    private async Task<NodeSetup> AddJournalVolumeAsync(Host host, NodeProgram program, NodeSetup setup, string fileSystem)
+    {
+        var volume = new Volume(host, Path.Combine(setup.Folder, "journal"));
+        journalVolumes.Add(volume);
+        await volume.MountAsync(fileSystem, JournalVolumeBytes);
+        return program is MoldauProgram
+            ? setup with
+            {
+                Settings = options.Settings.SetItem("moldau.journal.dir", volume.MountPoint),
+            }
+            : setup;
     }
 }

@@ -21,6 +21,7 @@ internal sealed record CloudOptions
             --rtt-ms N         round-trip time between any two hosts (1)
             --slow N           slow motion: delays are N times as long, and figures are scaled back (each cell's own)
             --length N         multiplies the time of the warm-up and of the cells without a fault (1)
+            --journal-volume   a second volume with the same limits for the journal of each node, in all cells
             --kafka-nodes N    how many of Moldau's three nodes are Apache Kafka instead (0)
             --set KEY=VALUE    a setting of the nodes; may be repeated
             --logs --busy-ok   print the nodes' logs; measure although the machine is busy
@@ -61,6 +62,9 @@ internal sealed record CloudOptions
 
     public string FileSystem { get; init; } = "ext4";
 
+    /// <summary>Gets whether each node has a second volume, which Moldau uses for its journal.</summary>
+    public bool HasJournalVolume { get; init; }
+
     public double RoundTripMs { get; init; } = 1;
 
     /// <summary>Gets the factor of slow motion; null for that of each cell.</summary>
@@ -100,6 +104,7 @@ internal sealed record CloudOptions
             options = args[i] switch
             {
                 "--logs" => options with { ShowsLogs = true },
+                "--journal-volume" => options with { HasJournalVolume = true },
                 "--busy-ok" => options with { IsBusyAccepted = true },
                 var option => options.With(option, ++i < args.Length ? args[i] : throw new LoadUsageException($"{option} needs a value")),
             };

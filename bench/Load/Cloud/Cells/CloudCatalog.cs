@@ -3,7 +3,7 @@ using Moldau.Load.Startup;
 
 namespace Moldau.Load.Cloud.Cells;
 
-/// <summary>The cells in the order in which they run. Neighbours with the same nodes and file system share a cluster.</summary>
+/// <summary>The cells in the order in which they run. Neighbours with the same nodes and volumes share a cluster.</summary>
 internal static class CloudCatalog
 {
     public static IReadOnlyList<CloudCell> All { get; } =
@@ -15,9 +15,8 @@ internal static class CloudCatalog
         {
             IsDefault = false,
         },
-        new("full_48", "Full speed to 48 partitions, default batches", static cluster =>
-            SteadyCells.FullAsync(cluster, "many", "buffer.memory=8000000")
-        ),
+        new("full_48", "Full speed to 48 partitions, default batches", static cluster => SteadyCells.FullAsync(cluster, "many", "")),
+        new("json_48", "The same with JSON", static cluster => SteadyCells.FullAsync(cluster, "many", "json=1")),
         new("large_48", "Full speed to 48 partitions, batches of 256 KiB", static cluster =>
             SteadyCells.FullAsync(cluster, "many", "batch.size=262144")
         ),
@@ -36,6 +35,10 @@ internal static class CloudCatalog
         )
         {
             IsDefault = false,
+        },
+        new("journal_48", "`full_48` with a second volume for the journal", static cluster => SteadyCells.FullAsync(cluster, "many", ""))
+        {
+            HasJournalVolume = true,
         },
         Overload("ext4"),
         Overload("xfs"),

@@ -16,6 +16,9 @@ internal sealed record CloudCell(string Name, string Load, Func<CloudCluster, Ta
     /// <summary>Gets the volume that the cell is about, on which it has a cluster to itself; null for that of the run.</summary>
     public VolumeLimits? Volume { get; init; }
 
+    /// <summary>Gets whether each node has a second volume, which Moldau uses for its journal.</summary>
+    public bool HasJournalVolume { get; init; }
+
     /// <summary>Gets whether the cell runs without being named.</summary>
     public bool IsDefault { get; init; } = true;
 

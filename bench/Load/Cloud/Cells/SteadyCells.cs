@@ -43,13 +43,23 @@ internal static class SteadyCells
     public static async Task<Reading[]> FullAsync(CloudCluster cluster, string topic, string settings)
     {
         await cluster.SlowDownAsync(cluster.Options.Slowness ?? FullSpeedSlowness);
-        VolumeCounts before = await cluster.DrainAsync();
-        var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(18), settings);
-        VolumeCounts work = (await cluster.DrainAsync()).Since(before);
+        // The ring of the journal grows to the size for this load. Its zeros are written once in the life of a process.
+        await cluster.ProduceAsync(topic, cluster.Options.Seconds(12), settings);
+        VolumeCounts before = await cluster.DrainAsync(),
+            journalBefore = cluster.JournalCounts;
+        var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(24), settings);
+        VolumeCounts work = (await cluster.DrainAsync()).Since(before),
+            journalWork = cluster.JournalCounts.Since(journalBefore);
         // Without this bound, a short run of a broker that does not flush would measure memory.
         double bytes = sent["records"] * CloudCluster.RecordBytes,
-            sustainable = bytes / 1e6 / cluster.Options.Volume.SecondsFor(work);
-        return [new("MB/s", Math.Min(sent["mb_s"] * cluster.Slowness, sustainable)), .. Costs(work, bytes)];
+            sustainable = bytes / 1e6 / Math.Max(cluster.Options.Volume.SecondsFor(work), cluster.Options.Volume.SecondsFor(journalWork));
+        Reading[] ofJournal = cluster.Options.HasJournalVolume ? Costs(journalWork, bytes) : [];
+        return
+        [
+            new("MB/s", Math.Min(sent["mb_s"] * cluster.Slowness, sustainable)),
+            .. Costs(work, bytes),
+            .. ofJournal.Select(static each => each with { Name = $"{each.Name}, second volume" }),
+        ];
     }
 
     public static async Task<Reading[]> FarAsync(CloudCluster cluster)

@@ -17,6 +17,9 @@ public class CloudClients {
     /** The keys that the latest producer of each topic has had acknowledged. */
     static final Map<String, BitSet> ACKNOWLEDGED = new ConcurrentHashMap<>();
 
+    /** The values of each kind and size. One returns only after 8 MB, so that no compression gains from the repetition. */
+    static final Map<String, byte[][]> VALUES = new ConcurrentHashMap<>();
+
     final Map<String, String> arguments = new HashMap<>(), settings = new HashMap<>();
     final StringBuilder answer = new StringBuilder("done");
     final String topic;
@@ -72,11 +75,13 @@ public class CloudClients {
 
     /**
      * Sends records of `size` bytes for `seconds`, or `records` of them: `rate` a second, one at a time (`serial`), or at full speed. The
-     * time after `skip` seconds, a fifth by default, is measured in `windows`. Keys count up, and repeat after `keys`.
+     * time after `skip` seconds, a fifth by default, is measured in `windows`. Keys count up, and repeat after `keys`. Values are random
+     * bytes, or with `json` the beginnings of orders.
      */
     void produce() throws Exception {
-        byte[] value = new byte[(int) number("size")];
-        new Random(1).nextBytes(value);
+        int size = (int) number("size");
+        boolean isJson = arguments.containsKey("json");
+        byte[][] values = VALUES.computeIfAbsent(isJson + " " + size, kind -> values(size, isJson));
         double seconds = number("seconds"), rate = number("rate", 0), records = number("records", Integer.MAX_VALUE);
         int keys = (int) number("keys", Integer.MAX_VALUE);
         boolean isSerial = arguments.containsKey("serial");
@@ -89,6 +94,7 @@ public class CloudClients {
                 double due = rate > 0 ? began + i / rate : now();
                 sleepUntil(due);
                 int key = i % keys;
+                byte[] value = values[i % values.length];
                 var sent = producer.send(new ProducerRecord<>(topic, key, value), (result, error) -> tally.add(key, due, error));
                 if (isSerial) sent.get();
             }
@@ -99,10 +105,33 @@ public class CloudClients {
         for (int i = 0; i < tally.waits.length; i++) {
             String window = arguments.containsKey("windows") ? "_" + i : "";
             double[] waits = tally.waits[i].build().sorted().toArray();
-            report("mb_s" + window, tally.inTime[i] * value.length / 1e6 / tally.windowSeconds());
+            report("mb_s" + window, tally.inTime[i] * size / 1e6 / tally.windowSeconds());
             for (int percent : new int[] {50, 99, 100})
                 report("p" + percent + window, waits.length == 0 ? Double.NaN : waits[(int) Math.ceil(percent / 100.0 * waits.length) - 1]);
         }
+    }
+
+    static byte[][] values(int size, boolean isJson) {
+        Random random = new Random(1);
+        String[] words = Stream.generate(() -> Long.toString(random.nextLong(1L << 20, 1L << 40), 36)).limit(2000).toArray(String[]::new);
+        byte[][] values = new byte[Math.max(1, 8_192_000 / size)][size];
+        for (int i = 0; i < values.length; i++) {
+            if (isJson) values[i] = Arrays.copyOf(order(size, words, random).getBytes(), size);
+            else random.nextBytes(values[i]);
+        }
+        return values;
+    }
+
+    /** Returns an order of at least `size` characters. Its names repeat, and its ids and numbers do not, so that LZ4 about halves it. */
+    static String order(int size, String[] words, Random random) {
+        var text = new StringBuilder();
+        text.append("{\"id\":\"%s\",\"customerId\":%s,\"lines\":[".formatted(new UUID(random.nextLong(), random.nextLong()), random.nextInt(900_000)));
+        while (text.length() < size) {
+            String name = words[random.nextInt(words.length)] + " " + words[random.nextInt(words.length / 10)];
+            text.append("{\"productId\":%s,\"name\":\"%s\",\"quantity\":%s,\"unitPrice\":%s,\"currency\":\"EUR\"},"
+                .formatted(random.nextInt(100_000), name, random.nextInt(1, 6), random.nextInt(50_000) / 100.0));
+        }
+        return text.toString();
     }
 
     /** Counts acknowledgements by the window in which they arrive. A wait, in milliseconds, begins when the record was due. */

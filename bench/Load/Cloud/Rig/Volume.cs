@@ -38,7 +38,8 @@ internal sealed class Volume(Host host, string folder) : IAsyncDisposable
     /// <summary>Gets the folder for a node's data, as the host sees it.</summary>
     public string LogDirectory => Path.Combine(MountPoint, "data");
 
-    private string MountPoint { get; } = Path.Combine(folder, "volume");
+    /// <summary>Gets the root of the file system, as the host sees it.</summary>
+    public string MountPoint { get; } = Path.Combine(folder, "volume");
 
     private string ReadTargetFile => SettingFile("wbt_lat_usec");
 
