@@ -175,6 +175,7 @@ internal sealed class Housekeeping : BackgroundLoop
             if (directory.UptimeMs - pausedMs < Limits.SlowJobPauseMs || directory.IsOffline)
                 continue;
             Guarded(directory.Checkpoints.SaveHighWatermarks);
+            Guarded(directory.Journal.Check);
             directory.Deletions.Run(directory.Space.IsLow ? long.MaxValue : directory.UptimeMs);
             pausedMs = directory.UptimeMs;
         }
