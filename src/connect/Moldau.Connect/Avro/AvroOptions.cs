@@ -48,8 +48,8 @@ internal sealed class AvroOptions(ConnectConfig config)
         .Define(
             "ignore.default.for.nullables",
             ConfigType.Boolean,
-            "false",
-            "Whether the null of an optional field stays null, although the field has a default."
+            "true",
+            "Whether the null of an optional field stays null, although the field has a default. Confluent's default is false."
         )
         .Refuse("generalized.sum.type.support", "false", "Unions become structs named io.confluent.connect.avro.Union.")
         .Refuse("discard.type.doc.default", "false", "Documentation is kept in the parameters of schemas.")

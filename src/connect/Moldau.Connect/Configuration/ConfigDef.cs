@@ -7,6 +7,7 @@ public sealed class ConfigDef
 {
     private readonly OrderedDictionary<string, ConfigKey> keys = new(StringComparer.Ordinal);
     private readonly List<string> openPrefixes = [];
+    private readonly List<(string Prefix, string ListKey)> aliasLists = [];
 
     /// <summary>Gets the keys, in the order of their declaration.</summary>
     public IReadOnlyList<ConfigKey> Keys => keys.Values;
@@ -66,12 +67,20 @@ public sealed class ConfigDef
         return this;
     }
 
+    /// <summary>Declares that all keys are known which begin with a dot after one of the aliases that a key lists.</summary>
+    public ConfigDef OpenAliases(string listKey)
+    {
+        aliasLists.Add(("", listKey));
+        return this;
+    }
+
     /// <summary>Declares the keys of another definition, each behind a prefix.</summary>
     public ConfigDef Include(ConfigDef other, string prefix = "")
     {
         foreach (ConfigKey key in other.Keys)
             Define(prefix.Length == 0 ? key : key with { Name = prefix + key.Name });
         openPrefixes.AddRange(other.openPrefixes.Select(open => prefix + open));
+        aliasLists.AddRange(other.aliasLists.Select(list => (prefix + list.Prefix, prefix + list.ListKey)));
         return this;
     }
 
@@ -93,9 +102,16 @@ public sealed class ConfigDef
                 problems.Add(new(key.Name, invalid.Problem));
             }
         }
+        List<string> open =
+        [
+            .. openPrefixes,
+            .. from list in aliasLists
+            from alias in ConfigKey.SplitList(values.GetValueOrDefault(list.ListKey, ""))
+            select $"{list.Prefix}{alias}.",
+        ];
         foreach (string name in values.Keys)
         {
-            if (WhyWithoutEffect(name) is { } warning)
+            if (WhyWithoutEffect(name, open) is { } warning)
                 problems.Add(new(name, warning, IsWarning: true));
         }
         return problems;
@@ -106,11 +122,11 @@ public sealed class ConfigDef
     public ConnectConfig Parse(IReadOnlyDictionary<string, string> values) =>
         new(values, Keys.ToDictionary(static key => key.Name, key => key.Parse(values.GetValueOrDefault(key.Name))));
 
-    private string? WhyWithoutEffect(string name)
+    private string? WhyWithoutEffect(string name, List<string> open)
     {
         if (Find(name) is { } key)
             return key.Support == KeySupport.Ignored ? $"this key has no effect. {key.Documentation}" : null;
-        if (openPrefixes.Exists(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
+        if (open.Exists(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
             return null;
         return NearestName.Among(keys.Keys, name) is { } nearest
             ? $"this key is unknown, and has no effect. Did you mean {nearest}?"

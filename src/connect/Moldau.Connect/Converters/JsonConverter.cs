@@ -16,7 +16,9 @@ internal sealed class JsonConverter : Converter
         .Define("schema.content", ConfigType.String, null, "The schema of all values that a sink reads. They then have no envelope.")
         .Define("schemas.cache.size", ConfigType.Int, "1000", "The number of schemas that are cached.", ConfigDef.Between(1))
         .Choose("decimal.format", "BASE64", ["BASE64", "NUMERIC"], "Whether decimals are written as their unscaled bytes, or as numbers.")
-        .Define("replace.null.with.default", ConfigType.Boolean, "true", "Whether a null becomes the default of its field.");
+        .Define(ReplaceNull, ConfigType.Boolean, "false", "Whether a null becomes the default of its field, as in Kafka.");
+
+    private const string ReplaceNull = "replace.null.with.default";
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 256 };
 
@@ -32,9 +34,11 @@ internal sealed class JsonConverter : Converter
 
     public JsonConverter(ConnectConfig config)
     {
-        bool replacesNull = config.GetBoolean("replace.null.with.default");
-        (hasEnvelope, cacheSize) = (config.GetBoolean("schemas.enable"), config.GetInt("schemas.cache.size"));
-        (writer, reader) = (new(output, config.GetString("decimal.format") == "NUMERIC", replacesNull), new(replacesNull));
+        bool replacesNull = config.GetBoolean(ReplaceNull);
+        hasEnvelope = config.GetBoolean("schemas.enable");
+        cacheSize = config.GetInt("schemas.cache.size");
+        writer = new(output, config.GetString("decimal.format") == "NUMERIC", replacesNull) { FillsRequired = !config.IsSet(ReplaceNull) };
+        reader = new(replacesNull) { FillsAbsent = !config.IsSet(ReplaceNull) };
         writtenSchemas = new(Encode, cacheSize);
         try
         {

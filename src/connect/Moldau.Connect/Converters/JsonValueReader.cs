@@ -14,11 +14,15 @@ namespace Moldau.Connect.Converters;
 /// </remarks>
 internal sealed class JsonValueReader(bool replacesNull)
 {
+    /// <summary>Gets whether a field that is missing, or is required and null, has its default, also if other nulls stay.</summary>
+    public bool FillsAbsent { get; init; }
+
     public object? ReadValue(Schema? schema, JsonElement json, string? field = null)
     {
         if (json.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined)
         {
-            object? substitute = replacesNull ? schema?.DefaultValue : null;
+            bool isAbsent = json.ValueKind == JsonValueKind.Undefined || schema is { IsOptional: false };
+            object? substitute = replacesNull || (FillsAbsent && isAbsent) ? schema?.DefaultValue : null;
             return substitute is not null || schema is not { IsOptional: false }
                 ? substitute
                 : throw new DataException($"{Place(field)} is null or missing, but its schema {schema} is required");

@@ -22,9 +22,12 @@ internal sealed class JsonValueWriter(JsonOutput output, bool hasNumericDecimals
         "struct",
     ];
 
+    /// <summary>Gets whether a required field without a value has its default, also if other nulls stay.</summary>
+    public bool FillsRequired { get; init; }
+
     public void WriteValue(Schema? schema, object? value, Field? field = null)
     {
-        value ??= replacesNull ? schema?.DefaultValue : null;
+        value ??= replacesNull || (FillsRequired && schema is { IsOptional: false }) ? schema?.DefaultValue : null;
         if (schema is not null && (value is null ? !schema.IsOptional : !SchemaCheck.Fits(schema, value)))
             throw SchemaCheck.Mismatch(schema, value, field is null ? "the value" : $"the field '{field.Name}'");
         switch (value)

@@ -20,6 +20,13 @@ internal static class KafkaConverters
         "The encoding of the strings."
     );
 
+    private static readonly ConfigDef HeaderConfig = new ConfigDef().Define(
+        "replace.null.with.default",
+        ConfigType.Boolean,
+        "false",
+        "Whether the null of a struct's field becomes its default, as in Kafka."
+    );
+
     public static void AddTo(ConnectPlugins plugins)
     {
         plugins
@@ -31,7 +38,12 @@ internal static class KafkaConverters
                 ConverterRoles.Key | ConverterRoles.Value
             )
             .AddConverter(Package + "storage.StringConverter", StringConfig, static (config, _) => Strings(config))
-            .AddConverter(Package + "storage.SimpleHeaderConverter", new(), static (_, _) => Headers(), ConverterRoles.Header);
+            .AddConverter(
+                Package + "storage.SimpleHeaderConverter",
+                HeaderConfig,
+                static (config, _) => Headers(config),
+                ConverterRoles.Header
+            );
         Add<byte[]>(
             plugins,
             "ByteArray",
@@ -64,8 +76,11 @@ internal static class KafkaConverters
         );
     }
 
-    private static PlainConverter Headers() =>
-        new(null, static (value, target) => Encoding.UTF8.GetBytes(HeaderText.Format(value), target), HeaderTextParser.Parse);
+    private static PlainConverter Headers(ConnectConfig config)
+    {
+        bool replacesNull = config.GetBoolean("replace.null.with.default");
+        return new(null, (value, target) => Encoding.UTF8.GetBytes(HeaderText.Format(value, replacesNull), target), HeaderTextParser.Parse);
+    }
 
     private static void AddFixed<T>(
         ConnectPlugins plugins,

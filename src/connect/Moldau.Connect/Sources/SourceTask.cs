@@ -4,7 +4,8 @@ namespace Moldau.Connect.Sources;
 
 /// <summary>Represents a task that reads records from another system.</summary>
 /// <remarks>
-/// Calls do not overlap, except that <see cref="CommitAsync"/> may run while a poll waits. After a <see cref="RetriableException"/> from any
+/// Calls do not overlap, except that <see cref="CommitAsync"/> and <see cref="RequestSnapshotAsync"/> may run while a poll waits.
+/// After a <see cref="RetriableException"/> from any
 /// method the worker disposes the task, and starts a new instance from the committed offsets. Any other exception fails the task.
 /// </remarks>
 public abstract class SourceTask : IAsyncDisposable
@@ -24,6 +25,14 @@ public abstract class SourceTask : IAsyncDisposable
     /// <param name="cancellation">Cancels the call.</param>
     public virtual ValueTask CommitAsync(IReadOnlyList<SourcePosition> committed, CancellationToken cancellation) => default;
 
+    /// <summary>
+    /// Asks the connector's first task to read tables again. The next poll must return an offset that records the request; the user gets
+    /// the answer when that is committed.
+    /// </summary>
+    /// <exception cref="ConfigException">The task refuses the request, and goes on. By default it refuses each.</exception>
+    public virtual ValueTask RequestSnapshotAsync(SnapshotRequest request, CancellationToken cancellation) =>
+        throw new ConfigException("connector.class", "this connector takes no snapshots on request");
+
     /// <summary>Releases what the task holds. It is also called after a start that has failed.</summary>
     public virtual ValueTask DisposeAsync()
     {
@@ -35,9 +44,24 @@ public abstract class SourceTask : IAsyncDisposable
 /// <summary>Represents the worker, as a source task sees it.</summary>
 public interface ISourceTaskContext : ITaskContext
 {
+    /// <summary>Gets a number that changes each time the connector's configuration is saved, or null if that is not known.</summary>
+    long? ConfigRevision => null;
+
     /// <summary>Returns the committed offset of a partition, or null if there is none. With exactly-once, earlier instances are fenced by then.</summary>
     ValueTask<IReadOnlyDictionary<string, object?>?> ReadOffsetAsync(
         IReadOnlyDictionary<string, object?> partition,
         CancellationToken cancellation
     );
+
+    /// <summary>Sets the states of all tables that the task captures. The worker shows them in the task's status, and counts them in gauges.</summary>
+    void ReportTables(IReadOnlyList<TableStatus> tables) { }
+
+    /// <summary>Sets what the task is waiting for, which its status shows. Null says that the wait is over.</summary>
+    void ReportWait(string? cause) { }
+
+    /// <summary>
+    /// Returns why a record without a key would not reach its topic, or null if it would. It applies the transformations to the record and
+    /// may ask Kafka, so it is for rare records such as a truncation. Call it only within a poll.
+    /// </summary>
+    ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation) => default;
 }

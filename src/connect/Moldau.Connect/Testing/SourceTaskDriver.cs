@@ -18,6 +18,15 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
     /// <summary>Gets the committed offsets.</summary>
     public IReadOnlyCollection<SourcePosition> Offsets => committed.Values;
 
+    /// <inheritdoc/>
+    public long? ConfigRevision { get; init; }
+
+    /// <summary>Gets the states of the tables, as the task has last reported them.</summary>
+    public IReadOnlyList<TableStatus> Tables { get; private set; } = [];
+
+    /// <summary>Gets what the task has said that it is waiting for, or null.</summary>
+    public string? Wait { get; private set; }
+
     /// <summary>Sets or removes a committed offset, as an earlier run or another worker would have left it.</summary>
     public void SetOffset(IReadOnlyDictionary<string, object?> partition, IReadOnlyDictionary<string, object?>? offset)
     {
@@ -68,6 +77,21 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
         IReadOnlyDictionary<string, object?> partition,
         CancellationToken cancellation
     ) => new(committed.GetValueOrDefault(Stored(partition)).Offset);
+
+    /// <summary>Asks the task to read tables again.</summary>
+    /// <exception cref="ConfigException">The task refuses the request.</exception>
+    public ValueTask RequestSnapshotAsync(SnapshotRequest request, CancellationToken cancellation = default) =>
+        Started(task).RequestSnapshotAsync(request, cancellation);
+
+    /// <inheritdoc/>
+    public void ReportTables(IReadOnlyList<TableStatus> tables) => Tables = tables;
+
+    /// <inheritdoc/>
+    public void ReportWait(string? cause) => Wait = cause;
+
+    /// <summary>Returns why the transformations keep a record from its topic, or null. A driver has no compacted topics.</summary>
+    public ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation) =>
+        new(Transformations.WhyLost(record, out _));
 
     private protected override ValueTask StartTaskAsync(ConnectConfig taskConfig, CancellationToken cancellation)
     {

@@ -7,17 +7,20 @@ namespace Moldau.Connect.Transforms;
 /// <summary>Moves the fields of nested structs or maps to the top, under their joined names. Arrays stay as they are.</summary>
 internal sealed class Flatten
 {
-    public static readonly ConfigDef Config = new ConfigDef().Define(
-        "delimiter",
-        ConfigType.String,
-        ".",
-        "What stands between the names of a nested field."
-    );
+    public static readonly ConfigDef Config = Transforming
+        .KeysWithDefaults()
+        .Define("delimiter", ConfigType.String, ".", "What stands between the names of a nested field.");
 
     private readonly string delimiter;
+    private readonly Func<Struct, Field, object?> read;
     private readonly SchemaCache<(Schema, int[][])> schemas;
 
-    public Flatten(ConnectConfig config) => (delimiter, schemas) = (config.GetString("delimiter"), new(FlattenSchema));
+    public Flatten(ConnectConfig config)
+    {
+        delimiter = config.GetString("delimiter");
+        read = config.FieldReader();
+        schemas = new(FlattenSchema);
+    }
 
     public SchemaAndValue Change(SchemaAndValue data, ConnectRecord _)
     {
@@ -30,10 +33,12 @@ internal sealed class Flatten
         return new(schema, Transforming.Fill(schema, field => ValueAt(content, paths[field.Index])));
     }
 
-    private static object? ValueAt(Struct? content, ReadOnlySpan<int> path) =>
-        content is null ? null
-        : path is [var last] ? content.Get(content.Schema.Fields[last])
-        : ValueAt((Struct?)content.Values[path[0]], path[1..]);
+    private object? ValueAt(Struct? content, ReadOnlySpan<int> path)
+    {
+        if (content is null)
+            return null;
+        return path is [var last] ? read(content, content.Schema.Fields[last]) : ValueAt((Struct?)content.Values[path[0]], path[1..]);
+    }
 
     private (Schema, int[][]) FlattenSchema(Schema schema)
     {

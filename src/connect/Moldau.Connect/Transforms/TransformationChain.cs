@@ -80,6 +80,23 @@ public sealed class TransformationChain
         return (TRecord?)current;
     }
 
+    /// <summary>Applies the transformations to a record with a value, and returns why that value does not come out of them, or null.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="result">The record after the transformations, or null.</param>
+    public string? WhyLost(ConnectRecord record, out ConnectRecord? result)
+    {
+        try
+        {
+            result = Apply(record);
+            return result?.Value is null ? "the connector's transformations drop it" : null;
+        }
+        catch (DataException fault)
+        {
+            result = null;
+            return $"the transformation {CurrentClass} fails at it: {fault.Message}";
+        }
+    }
+
     private static T Build<T>(
         IReadOnlyDictionary<string, string> config,
         string prefix,

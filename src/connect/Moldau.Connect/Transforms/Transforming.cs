@@ -13,13 +13,18 @@ internal static class Transforming
 
     /// <summary>Returns new keys, with the one that decides whether a field's null is read as its default.</summary>
     public static ConfigDef KeysWithDefaults() =>
-        new ConfigDef().Define(ReplaceNull, ConfigType.Boolean, "true", "Whether a null becomes the default of its field.");
+        new ConfigDef().Define(ReplaceNull, ConfigType.Boolean, "false", "Whether a null becomes the default of its field, as in Kafka.");
 
     /// <summary>Returns the function that reads a field as the key of <see cref="KeysWithDefaults"/> says.</summary>
-    public static Func<Struct, Field, object?> FieldReader(this ConnectConfig config) =>
-        config.GetBoolean(ReplaceNull)
-            ? static (content, field) => content.Get(field)
-            : static (content, field) => content.Values[field.Index];
+    /// <remarks>Unless the key is set, a required field still has its default, because it cannot be null.</remarks>
+    public static Func<Struct, Field, object?> FieldReader(this ConnectConfig config)
+    {
+        if (config.GetBoolean(ReplaceNull))
+            return static (content, field) => content.Get(field);
+        return config.IsSet(ReplaceNull)
+            ? static (content, field) => content.Values[field.Index]
+            : static (content, field) => field.Schema.IsOptional ? content.Values[field.Index] : content.Get(field);
+    }
 
     public static SchemaAndValue Part(this ConnectRecord record, bool isKey) =>
         isKey ? new(record.KeySchema, record.Key) : new(record.ValueSchema, record.Value);

@@ -26,7 +26,7 @@ internal sealed record Trial(
     private static readonly ConnectPlugins Plugins = new();
     private static readonly Converter HeaderConverter = Plugins.CreateConverter(
         "SimpleHeaderConverter",
-        new Dictionary<string, string>(),
+        WithKafkasDefaults([]),
         ConverterRoles.Header
     );
 
@@ -38,7 +38,7 @@ internal sealed record Trial(
         try
         {
             ConnectRecord record = Transforms.Aggregate(ReadRecord(), static (input, config) =>
-                Plugins.CreateTransformation(config["type"], config)(input)!
+                Plugins.CreateTransformation(config["type"], WithKafkasDefaults(config))(input)!
             );
             Outcome outcome = new()
             {
@@ -80,7 +80,7 @@ internal sealed record Trial(
 
     private Outcome WithAvro(Outcome outcome, Schema schema, object? value)
     {
-        AvroOptions options = new(AvroOptions.Config.Parse(Writer));
+        AvroOptions options = new(AvroOptions.Config.Parse(WithKafkasDefaults(Writer)));
         ParsedAvroSchema avro = AvroSchemaWriter.Translate(schema, options);
         ArrayBufferWriter<byte> bytes = new();
         AvroEncoder.Encode(avro.Schema, new AvroValues(options).ToAvro(schema, avro.Schema, value), bytes);
@@ -94,8 +94,18 @@ internal sealed record Trial(
         };
     }
 
+    private static Dictionary<string, string> WithKafkasDefaults(Dictionary<string, string> config)
+    {
+        Dictionary<string, string> all = new(config);
+        all.TryAdd("ignore.default.for.nullables", "false");
+        // Kafka's Flatten does not have the key.
+        if (!all.TryAdd("replace.null.with.default", "true") && all["type"].Contains("Flatten", StringComparison.Ordinal))
+            all["replace.null.with.default"] = "true";
+        return all;
+    }
+
     private static Converter Create(Dictionary<string, string> config) =>
-        Plugins.CreateConverter(config["type"], config, ConverterRoles.Value);
+        Plugins.CreateConverter(config["type"], WithKafkasDefaults(config), ConverterRoles.Value);
 
     private static SchemaAndValue Read(Converter converter, string? text) =>
         converter.ToConnectDataAsync("", text is null ? NullableBytes.Null : Encoding.Latin1.GetBytes(text), default).AsTask().Result;
