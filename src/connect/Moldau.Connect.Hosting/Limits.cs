@@ -18,6 +18,12 @@ internal static class Limits
     /// <summary>Maximum number of gauges of a task, of warnings in a response, and of loggers with a level of their own.</summary>
     public const int Names = 100;
 
+    /// <summary>Maximum number of tables in the status of a task.</summary>
+    public const int Tables = 500;
+
+    /// <summary>Maximum length of their JSON. A status has to fit into one record.</summary>
+    public const int TablesLength = 256 * 1024;
+
     /// <summary>How long the reader of an internal topic waits for the next record.</summary>
     public static readonly TimeSpan ReadTime = TimeSpan.FromSeconds(30);
 

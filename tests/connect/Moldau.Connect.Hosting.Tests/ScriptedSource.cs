@@ -20,6 +20,12 @@ internal sealed class SourceScript
 
     public ConcurrentQueue<long> Commits { get; } = [];
 
+    /// <summary>Gets the tables of each snapshot that a task has accepted.</summary>
+    public ConcurrentQueue<string> Snapshots { get; } = [];
+
+    /// <summary>Gets or sets what a start waits for.</summary>
+    public Task Started { get; set; } = Task.CompletedTask;
+
     public Action<ConnectConfig, ISourceTaskContext> OnStart { get; set; } = static (_, _) => { };
 
     public Func<Task> OnDispose { get; set; } = static () => Task.CompletedTask;
@@ -49,6 +55,15 @@ internal sealed class ScriptedSource(SourceScript script) : SourceConnector
         {
             script.Starts.Enqueue((long?)(await context.ReadOffsetAsync(SourceScript.Partition, cancellation))?["n"] ?? 0);
             script.OnStart(config, context);
+            await script.Started.WaitAsync(cancellation);
+        }
+
+        public override ValueTask RequestSnapshotAsync(SnapshotRequest request, CancellationToken cancellation)
+        {
+            if (request.Tables.Contains("other"))
+                throw new ConfigException("tables", "'other' is not captured");
+            script.Snapshots.Enqueue(string.Join(' ', request.Tables));
+            return default;
         }
 
         public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellation)

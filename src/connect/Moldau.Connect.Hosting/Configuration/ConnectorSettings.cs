@@ -120,7 +120,9 @@ internal sealed class ConnectorSettings
 
     // Connectors ask for their own files. Those of clients and converters are read by libraries.
     private static bool IsForLibrary(string key) =>
-        key.Contains(".override.", StringComparison.Ordinal) || key.Contains(".converter.", StringComparison.Ordinal);
+        key.Contains(".override.", StringComparison.Ordinal)
+        || key.Contains(".converter.", StringComparison.Ordinal)
+        || key.Contains(".consumer.", StringComparison.Ordinal);
 
     private static string[] FilesIn(string key, string value) =>
         value.Length == 0 ? []

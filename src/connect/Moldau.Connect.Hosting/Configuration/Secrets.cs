@@ -34,6 +34,8 @@ internal sealed partial class Secrets
             where IsSecret(pair.Key) || keys.Find(pair.Key)?.Type == ConfigType.Password || given.GetValueOrDefault(pair.Key) != pair.Value
             select pair.Value.Trim(),
             .. from pair in resolved from Match match in Embedded().Matches(pair.Value) select match.Groups["secret"].Value,
+            // The salt of a mask is the end of its key.
+            .. from key in resolved.Keys from salt in key.Split(".with.salt.", 2).Skip(1) select salt,
         ]);
 
     /// <summary>Returns a text without the secrets.</summary>

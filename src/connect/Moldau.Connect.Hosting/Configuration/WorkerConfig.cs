@@ -62,6 +62,8 @@ internal sealed class WorkerConfig
 
     public bool TracksTopics => Values.GetBoolean("topic.tracking.enable");
 
+    public bool CreatesInternalTopics => Values.GetBoolean("internal.topics.automatic.creation.enable");
+
     public TimeSpan CommitInterval => Time("offset.flush.interval.ms");
 
     public TimeSpan StopTime => Time("task.shutdown.graceful.timeout.ms");

@@ -69,6 +69,7 @@ internal static class WorkerKeys
             .Define("rebalance.timeout.ms", ConfigType.Int, "60000", "How long a rebalance waits for a worker.", Between(1))
             .Define("offset.storage.partitions", ConfigType.Int, "25", "The partitions of the offsets topic.", PositiveOrDefault)
             .Define("status.storage.partitions", ConfigType.Int, "5", "The partitions of the status topic.", PositiveOrDefault)
+            .Define("internal.topics.automatic.creation.enable", ConfigType.Boolean, "true", "Whether missing internal topics are created.")
             .Define("config.providers", ConfigType.List, "", "The names of the config providers.")
             .Open("config.providers.");
         foreach (string prefix in (string[])["config.storage.", "offset.storage.", "status.storage."])

@@ -133,9 +133,15 @@ internal sealed class ConnectorChanges(Herder herder, ConnectorViews views, Plug
         return config;
     }
 
-    // As in Kafka, the same configuration restarts the connector, but not its tasks.
-    private ProducerRecord Replace(ConnectorEntry entry, Properties config) =>
-        ConnectorEntry.AreEqual(entry.Config!, config) ? Records.Restart(entry.Name, default) : Records.Connector(entry.Name, config);
+    // As in Kafka, the same configuration restarts the connector, but not its tasks. A task with an incomplete table may be waiting for the
+    // configuration to be confirmed, so it gets a new revision.
+    private ProducerRecord Replace(ConnectorEntry entry, Properties config)
+    {
+        bool isAwaited = herder.Statuses.StatusOf(new JobId(entry.Name, 0), Worker.Statuses.State).HasIncompleteTable;
+        return ConnectorEntry.AreEqual(entry.Config!, config) && !isAwaited
+            ? Records.Restart(entry.Name, default)
+            : Records.Connector(entry.Name, config);
+    }
 
     // Returns the warnings.
     private async Task<string[]> CheckAsync(Properties config, RestCall call)

@@ -130,6 +130,8 @@ internal sealed class ConnectorViews(Herder herder)
             state["trace"] = trace;
         if (status.Gauges is { } gauges)
             state["gauges"] = JsonNode.Parse(gauges);
+        if (status.Tables is { } tables)
+            state["tables"] = JsonNode.Parse(tables);
         return state;
     }
 

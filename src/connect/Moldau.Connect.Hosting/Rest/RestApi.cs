@@ -28,6 +28,7 @@ internal sealed class RestApi : IAsyncDisposable
     private readonly ConnectorChanges changes;
     private readonly ConnectorViews views;
     private readonly OffsetRoutes offsets;
+    private readonly SnapshotRoute snapshots;
     private readonly PluginRoutes plugins;
     private readonly LoggerRoutes loggers;
     private readonly WorkerMetrics metrics;
@@ -44,8 +45,13 @@ internal sealed class RestApi : IAsyncDisposable
         );
         access = address.Logins is null ? null : new RestAccess(Worker, server);
         Forwarding forwarding = new(herder);
-        (views, plugins, metrics) = (new(herder), new(Worker), new(herder));
-        (changes, offsets, loggers) = (new(herder, views, plugins, forwarding), new(herder, views, forwarding), new(Worker, forwarding));
+        views = new(herder);
+        plugins = new(Worker);
+        metrics = new(herder);
+        changes = new(herder, views, plugins, forwarding);
+        offsets = new(herder, views, forwarding);
+        snapshots = new(herder, views, forwarding);
+        loggers = new(Worker, forwarding);
         server.Start();
     }
 
@@ -150,6 +156,7 @@ internal sealed class RestApi : IAsyncDisposable
             ("PUT", ["resume"]) => () => changes.SetTargetAsync(name, TargetState.Started, call),
             ("PUT", ["stop"]) => () => changes.SetTargetAsync(name, TargetState.Stopped, call),
             ("POST", ["restart"]) => () => changes.RestartAsync(name, call),
+            ("POST", ["snapshot"]) => () => snapshots.RequestAsync(name, call),
             ("GET", ["tasks"]) => () => views.TasksAsync(name, call),
             ("GET", ["tasks", var task, "status"]) => () => views.TaskStatusAsync(name, task, call),
             ("POST", ["tasks", var task, "restart"]) => () => changes.RestartTaskAsync(name, task, call),

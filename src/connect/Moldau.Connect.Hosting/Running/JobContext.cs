@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Connect.Hosting.Configuration;
+using Moldau.Connect.Sources;
 
 namespace Moldau.Connect.Hosting.Running;
 
@@ -15,6 +17,9 @@ internal sealed class JobContext(Worker worker, JobId job) : ITaskContext, ILogg
 
     /// <summary>Gets the figures that the task has set.</summary>
     public ConcurrentDictionary<string, long> Gauges { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the states of a source's tables as a JSON array, the worst first; null if the task has reported none.</summary>
+    public string? Tables { get; private set; }
 
     /// <inheritdoc/>
     public string ConnectorName => job.Connector;
@@ -36,6 +41,27 @@ internal sealed class JobContext(Worker worker, JobId job) : ITaskContext, ILogg
     {
         if (Gauges.ContainsKey(name) || Gauges.Count < Limits.Names)
             Gauges[name] = value;
+    }
+
+    /// <summary>Sets <see cref="Tables"/>, as far as they fit into a status, and counts all of them in gauges.</summary>
+    public void SetTables(IReadOnlyList<TableStatus> tables)
+    {
+        foreach (TableState state in Enum.GetValues<TableState>())
+            SetGauge($"{state.ToString().ToLowerInvariant()}_tables", tables.Count(table => table.State == state));
+        JsonArray list = [];
+        int length = 0;
+        foreach (TableStatus table in tables.OrderByDescending(static table => table.State).Take(Limits.Tables))
+        {
+            JsonNode entry = new JsonObject { ["name"] = table.Name, ["state"] = table.State.ToString().ToUpperInvariant() };
+            if (table.Cause is { } cause)
+                entry["cause"] = Shorten(cause);
+            length += entry.ToJsonString().Length;
+            if (length > Limits.TablesLength)
+                break;
+            list.Add(entry);
+        }
+
+        Tables = list.ToJsonString();
     }
 
     /// <summary>Returns the cause of a failure: the message of one that is expected, and the stack trace of any other.</summary>

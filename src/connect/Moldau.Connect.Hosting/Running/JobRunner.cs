@@ -61,6 +61,9 @@ internal sealed class JobRunner
 
     public TaskCounters Counters { get; } = new();
 
+    /// <summary>Gets the requests for snapshots that wait for a source task.</summary>
+    public SnapshotCalls Snapshots { get; } = new();
+
     /// <summary>Gets the records that are dead letters and not committed, which a later attempt reads again but must not repeat.</summary>
     public HashSet<(TopicPartition Partition, long Offset)> DeadLetters { get; } = [];
 

@@ -38,6 +38,8 @@ internal sealed class RecordCodec : IDisposable
         }
     }
 
+    public TransformationChain Transformations => transformations;
+
     /// <summary>Gets the last step, which after an exception is the one that has failed.</summary>
     public Stage Stage => converting ?? new Stage("TRANSFORMATION", transformations.CurrentClass);
 

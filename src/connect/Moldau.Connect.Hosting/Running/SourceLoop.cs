@@ -5,6 +5,7 @@ using Moldau.Connect.Configuration;
 using Moldau.Connect.Data;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Connect.Sources;
+using Moldau.Runtime;
 
 namespace Moldau.Connect.Hosting.Running;
 
@@ -28,11 +29,16 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     private Position? lastPosition;
     private SourceTask task = null!;
     private long committedAt;
+    private volatile string? wait;
 
     private SourceLoop(JobRunner job, SourceOffsets offsets, RecordCodec codec)
     {
         const string Interval = "transaction.boundary.interval.ms";
-        (this.job, this.offsets, this.codec, errors, topics) = (job, offsets, codec, new ErrorPolicy(job), new SourceTopics(job));
+        this.job = job;
+        this.offsets = offsets;
+        this.codec = codec;
+        errors = new ErrorPolicy(job);
+        topics = new SourceTopics(job);
         ConnectConfig values = job.Settings.Values;
         boundary = job.Worker.Config.IsExactlyOnce
             ? Enum.Parse<Boundary>(values.GetString("transaction.boundary"), ignoreCase: true)
@@ -64,6 +70,9 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     public TimeProvider Time => job.Context.Time;
 
+    // Until the tasks have been written for a new configuration, they still run with the earlier one.
+    public long? ConfigRevision => job.Entry.TasksRevision > job.Entry.Revision ? job.Entry.Revision : null;
+
     private bool CommitsByTime => boundary is Boundary.None or Boundary.Interval;
 
     /// <summary>Runs an instance until the job is stopped.</summary>
@@ -80,6 +89,19 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     public void SetGauge(string name, long value) => job.Context.SetGauge(name, value);
 
+    public void ReportTables(IReadOnlyList<TableStatus> tables) => job.Context.SetTables(tables);
+
+    public void ReportWait(string? cause) => wait = cause is null ? null : job.Context.Shorten(cause);
+
+    public async ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation)
+    {
+        if (codec.Transformations.WhyLost(record, out ConnectRecord? sent) is { } loss)
+            return loss;
+        return sent!.Key is null && await topics.IsCompactedAsync(sent.Topic, cancellation)
+            ? $"the topic '{sent.Topic}' is compacted, and so takes no record without a key"
+            : null;
+    }
+
     public async ValueTask<IReadOnlyDictionary<string, object?>?> ReadOffsetAsync(
         IReadOnlyDictionary<string, object?> partition,
         CancellationToken cancellation
@@ -87,6 +109,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        job.Snapshots.Abandon();
         await writer.DisposeAsync();
         await topics.DisposeAsync();
     }
@@ -94,9 +117,10 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     private async Task RunTaskAsync()
     {
         await using var connector = (SourceConnector)job.Settings.CreateConnector();
-        await using SourceTask created = task = connector.CreateTask();
+        await using SourceTask created = connector.CreateTask();
+        task = created;
         job.Counters.Active = 0;
-        await task.StartAsync(job.Settings.ResolveTask(job.Entry.Tasks[job.Id.Task]), this, job.Stopping);
+        await StartTaskAsync();
         try
         {
             await LoopAsync();
@@ -110,6 +134,18 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
         if (CommitsByTime)
             await CommitAsync();
+    }
+
+    private async Task StartTaskAsync()
+    {
+        Task starting = task.StartAsync(job.Settings.ResolveTask(job.Entry.Tasks[job.Id.Task]), this, job.Stopping).AsTask();
+        while (!await starting.EndsWithinAsync(JobRunner.Tick, job.Worker.Scheduler))
+        {
+            if (wait is { } cause)
+                job.Report(JobState.Running, cause);
+        }
+
+        await starting;
     }
 
     private async Task LoopAsync()
@@ -129,8 +165,11 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
                     tick = job.Worker.Scheduler.Delay(period, ending.Token);
                 }
 
+                bool isPaused = job.IsPaused;
+                if (!isPaused)
+                    polling ??= BeginPoll(ending.Token);
                 // The loop leaves the thread of the source's socket, and lets other tasks run.
-                Task ready = job.IsPaused ? tick : Task.WhenAny(polling ??= task.PollAsync(ending.Token).AsTask(), tick);
+                Task ready = isPaused ? tick : Task.WhenAny(polling!, tick);
                 await ready.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
                 if (job.Stopping.IsCancellationRequested || job.IsPaused || polling is not { IsCompleted: true })
                     continue;
@@ -145,12 +184,19 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         }
     }
 
+    private Task<IReadOnlyList<SourceRecord>> BeginPoll(CancellationToken cancellation)
+    {
+        job.Snapshots.BeginPoll();
+        return task.PollAsync(cancellation).AsTask();
+    }
+
     private async Task TickAsync()
     {
         topics.Forget();
+        await job.Snapshots.DeliverAsync(task, job.Stopping);
         bool isDue = CommitsByTime && (job.IsPaused || Time.GetElapsedTime(committedAt) >= interval);
         await (isDue ? CommitAsync() : job.WatchAsync(writer.CheckAsync(), KafkaWait));
-        job.ReportAlive(hasProgress: false);
+        job.ReportAlive(hasProgress: false, wait);
     }
 
     private async Task SendAsync(IReadOnlyList<SourceRecord> records)
@@ -170,10 +216,11 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
                 await (record.TransactionEnd == TransactionEnd.Commit ? CommitAsync() : AbortAsync());
         }
 
-        if (boundary == Boundary.Poll)
+        if (boundary == Boundary.Poll || (CommitsByTime && job.Snapshots.AwaitCommit))
             await CommitAsync();
+        job.Snapshots.Confirm();
         if (job.Counters.Written > written)
-            job.ReportAlive(hasProgress: true);
+            job.ReportAlive(hasProgress: true, wait);
     }
 
     private async ValueTask SendAsync(SourceRecord record)
@@ -257,7 +304,8 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     private void Reset()
     {
         positions.Clear();
-        (lastPosition, job.Counters.Active) = (null, 0);
+        lastPosition = null;
+        job.Counters.Active = 0;
     }
 
     private sealed class Position

@@ -21,7 +21,8 @@ internal sealed class SourceOffsets : IAsyncDisposable
 
     public SourceOffsets(Worker worker, string connector, ConnectorSettings settings)
     {
-        (this.worker, this.connector) = (worker, connector);
+        this.worker = worker;
+        this.connector = connector;
         ClientOptions options = settings.Clients.Client(ClientSettings.Producer, $"connector-offsets-{connector}");
         string topic = settings.Values.GetStringOrNull("offsets.storage.topic") is { Length: > 0 } name ? name : worker.Offsets.Name;
         // A transaction covers one cluster.
@@ -29,7 +30,11 @@ internal sealed class SourceOffsets : IAsyncDisposable
         if (topic == worker.Offsets.Name && !isElsewhere)
             return;
         client = worker.Connect(options);
-        own = new(new OffsetLog(client, worker.Config.OffsetTopic with { Name = topic }, worker.Logger), worker.Scheduler, worker.Logger);
+        OffsetLog log = new(client, worker.Config.OffsetTopic with { Name = topic }, worker.Logger)
+        {
+            IsCreated = worker.Config.CreatesInternalTopics,
+        };
+        own = new(log, worker.Scheduler, worker.Logger);
     }
 
     private FollowedTopic<OffsetState> Primary => own ?? worker.Offsets;

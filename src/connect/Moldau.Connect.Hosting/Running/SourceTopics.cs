@@ -4,6 +4,7 @@ using Moldau.Connect.Configuration;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Connect.Java;
+using Moldau.Protocol;
 
 namespace Moldau.Connect.Hosting.Running;
 
@@ -15,11 +16,13 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
     private readonly ConnectConfig values = job.Settings.Values;
     private readonly HashSet<string> existing = [],
         recent = [];
+    private readonly bool createsTopics =
+        job.Worker.Config.Values.GetBoolean("topic.creation.enable")
+        && job.Settings.Values.WithPrefix(ConnectorKeys.Creation).Keys.Any(static key => key != "enable");
     private KafkaClient? admin;
 
-    private bool CreatesTopics =>
-        job.Worker.Config.Values.GetBoolean("topic.creation.enable")
-        && values.WithPrefix(ConnectorKeys.Creation).Keys.Any(static key => key != "enable");
+    private KafkaClient Client =>
+        admin ??= job.Worker.Connect(job.Settings.Clients.Client(ClientSettings.Admin, $"connector-adminclient-{job.Id.ToKey()}"));
 
     /// <summary>Returns how a topic is created: by the first group that includes it, or by the default group.</summary>
     public static NewTopic Define(ConnectConfig values, string topic)
@@ -39,10 +42,7 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
 
         bool Matches(string key) => values.GetList(key).Any(pattern => new JavaRegex(pattern).Matches(topic));
 
-        int Number(string key) =>
-            values.IsSet(group + key) ? values.GetInt(group + key)
-            : values.IsSet(Default + key) ? values.GetInt(Default + key)
-            : -1;
+        int Number(string key) => Array.Find([group + key, Default + key], values.IsSet) is { } set ? values.GetInt(set) : -1;
     }
 
     /// <summary>Returns whether a topic needs no <see cref="PrepareAsync"/>.</summary>
@@ -51,17 +51,29 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
     /// <summary>Creates a topic if it is missing, and records its use.</summary>
     public async Task PrepareAsync(string topic)
     {
-        if (!existing.Contains(topic) && CreatesTopics)
-        {
-            admin ??= job.Worker.Connect(job.Settings.Clients.Client(ClientSettings.Admin, $"connector-adminclient-{job.Id.ToKey()}"));
-            await TopicSetup.CreateAsync(admin.Admin, Define(values, topic), job.Stopping);
-        }
-
+        if (!existing.Contains(topic) && createsTopics)
+            await TopicSetup.CreateAsync(Client.Admin, Define(values, topic), job.Stopping);
         if (existing.Count >= KnownMax)
             existing.Clear();
         existing.Add(topic);
         recent.Add(topic);
         job.Herder.Statuses.Track(job.Id, topic);
+    }
+
+    /// <summary>Returns whether a topic is compacted, or will be once it is created. Without the permission to ask, it is taken not to be.</summary>
+    public async Task<bool> IsCompactedAsync(string topic, CancellationToken cancellation)
+    {
+        string? policy;
+        try
+        {
+            policy = await TopicSetup.FindPolicyAsync(Client.Admin, topic, cancellation);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            policy = createsTopics ? Define(values, topic).Configs?.GetValueOrDefault("cleanup.policy") : null;
+        }
+
+        return policy?.Contains("compact", StringComparison.Ordinal) == true;
     }
 
     /// <summary>Makes the next record of each topic record its use again, because a request may have reset the topics.</summary>

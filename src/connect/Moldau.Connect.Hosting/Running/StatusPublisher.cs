@@ -67,6 +67,7 @@ internal sealed class StatusPublisher(Herder herder)
     private static JobStatus StatusOf(JobRunner runner) =>
         runner.Status with
         {
+            Tables = runner.Context.Tables,
             Gauges = runner.Context.Gauges.IsEmpty
                 ? null
                 : new JsonObject(

@@ -22,11 +22,11 @@ internal sealed class Worker : IAsyncDisposable
         Logger = loggers.CreateLogger("Moldau.Connect");
         Client = Connect(config.Values.IsSet("client.id") ? config.Client : config.Client with { ClientId = $"connect-{Id}" });
         Producer = new Producer(Client, StateProducer);
-        ConfigRecords = new ConfigLog(Client, config.ConfigTopic, Logger);
-        StatusRecords = new StatusLog(Client, config.StatusTopic, Logger);
+        ConfigRecords = new ConfigLog(Client, config.ConfigTopic, Logger) { IsCreated = config.CreatesInternalTopics };
+        StatusRecords = new StatusLog(Client, config.StatusTopic, Logger) { IsCreated = config.CreatesInternalTopics };
         Configs = new(ConfigRecords, scheduler, Logger);
         Statuses = new(StatusRecords, scheduler, Logger);
-        Offsets = new(new OffsetLog(Client, config.OffsetTopic, Logger), scheduler, Logger);
+        Offsets = new(new OffsetLog(Client, config.OffsetTopic, Logger) { IsCreated = config.CreatesInternalTopics }, scheduler, Logger);
         writer = new(Client, Configs.Follower, $"connect-cluster-{config.GroupId}", scheduler, Logger);
     }
 

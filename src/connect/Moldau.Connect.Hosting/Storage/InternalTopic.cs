@@ -22,8 +22,14 @@ internal abstract class InternalTopic<TState>(KafkaClient client, NewTopic defin
     )
     where TState : class
 {
+    /// <summary>Gets whether a missing topic is created (KIP-1209).</summary>
+    public bool IsCreated { get; init; } = true;
+
     /// <inheritdoc/>
-    public override Task CreateAsync(CancellationToken cancellation) => TopicSetup.CreateAsync(Client.Admin, definition, cancellation);
+    public override Task CreateAsync(CancellationToken cancellation) =>
+        IsCreated
+            ? TopicSetup.CreateAsync(Client.Admin, definition, cancellation)
+            : throw Unfit("does not exist, and internal.topics.automatic.creation.enable is false. Create it with cleanup.policy=compact");
 
     /// <summary>Creates the topic if it is missing, and checks that it keeps what is written to it.</summary>
     /// <exception cref="KafkaException">The topic cannot be created, or has the wrong settings.</exception>
@@ -34,26 +40,10 @@ internal abstract class InternalTopic<TState>(KafkaClient client, NewTopic defin
             await CreateAsync(cancellation);
         else if (Subject.IsFenced && found.Partitions.Count > 1)
             throw Unfit($"has {found.Partitions.Count} partitions, but the order of its records needs exactly one");
-        else if (await FindPolicyAsync(cancellation) is { } policy and not "compact")
+        else if (await TopicSetup.FindPolicyAsync(Client.Admin, definition.Name, cancellation) is { } policy and not "compact")
             throw Unfit($"has cleanup.policy={policy}, with which retention would delete them: set cleanup.policy=compact");
     }
 
     private KafkaException Unfit(string problem) =>
         new(ErrorCode.PolicyViolation, $"the topic '{definition.Name}' for the {Subject.Content} {problem}");
-
-    private async Task<string?> FindPolicyAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            var topic = new ConfigResource(ConfigResourceType.Topic, definition.Name);
-            return (await Client.Admin.Configs.DescribeAsync(topic, cancellation: cancellation))
-                .FirstOrDefault(static setting => setting.Name == "cleanup.policy")
-                ?.Value;
-        }
-        catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
-        {
-            // A worker needs no DescribeConfigs, as in Kafka.
-            return null;
-        }
-    }
 }

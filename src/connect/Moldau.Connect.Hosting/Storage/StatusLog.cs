@@ -31,6 +31,12 @@ internal sealed record JobStatus(JobState State, string WorkerId, string? Trace 
     /// <summary>Gets the figures that a task has set, as a JSON object; null if there are none. Java's workers skip the field.</summary>
     public string? Gauges { get; init; }
 
+    /// <summary>Gets the states of a source's tables, as a JSON array with the worst first; null if there are none.</summary>
+    public string? Tables { get; init; }
+
+    public bool HasIncompleteTable =>
+        Tables is not null && JsonNode.Parse(Tables) is JsonArray and [{ } worst, ..] && $"{worst["state"]}" == "INCOMPLETE";
+
     /// <summary>Gets the state as Kafka spells it.</summary>
     public string StateName => State.ToString().ToUpperInvariant();
 }
@@ -71,6 +77,8 @@ internal sealed class StatusLog(KafkaClient client, NewTopic topic, ILogger logg
         };
         if (status.Gauges is { } gauges)
             value["gauges"] = JsonNode.Parse(gauges);
+        if (status.Tables is { } tables)
+            value["tables"] = JsonNode.Parse(tables);
         return Record(key, value);
     }
 
@@ -137,6 +145,7 @@ internal sealed class StatusLog(KafkaClient client, NewTopic topic, ILogger logg
         )
         {
             Gauges = value.Field("gauges")?.GetRawText(),
+            Tables = value.Field("tables") is { } tables ? JsonNode.Parse(tables.GetRawText())?.ToJsonString() : null,
         };
 
     private static string KeyOf(ActiveTopic active) => TopicKey + active.Topic + TopicSeparator + active.Connector;

@@ -32,4 +32,20 @@ internal static class TopicSetup
                 $"the topic '{topic.Name}' cannot be created: {created.Message ?? created.Error.KafkaName()}"
             );
     }
+
+    /// <summary>Returns the <c>cleanup.policy</c> of a topic, or null if the client may not read it.</summary>
+    public static async Task<string?> FindPolicyAsync(AdminClient admin, string topic, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await admin.Configs.DescribeAsync(new ConfigResource(ConfigResourceType.Topic, topic), cancellation: cancellation))
+                .FirstOrDefault(static setting => setting.Name == "cleanup.policy")
+                ?.Value;
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            // A worker needs no DescribeConfigs, as in Kafka.
+            return null;
+        }
+    }
 }
