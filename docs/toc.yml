@@ -323,6 +323,8 @@
       href: reference/schema-validation.md
     - name: PostgreSQL source
       href: reference/postgres-source.md
+    - name: Captured tables
+      href: reference/captured-tables.md
     - name: Sinks
       href: reference/sinks.md
     - name: Converters and transformations

@@ -1,33 +1,29 @@
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Does what a task has to do from time to time. Its queries also notice a server that has stopped answering.</summary>
-internal sealed class Chores(Database database, Settings settings, ITaskContext context)
+internal sealed class Chores(TaskParts parts)
 {
     private static readonly TimeSpan GaugeInterval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PublicationInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(30);
 
-    private readonly Publication publication = new(database, settings);
+    private readonly Settings settings = parts.Settings;
     private long? heartbeatAt;
     private long? gaugeAt;
-    private long? publicationAt;
-    private string? unpublished;
 
-    public async Task RunAsync(RecordBatch batch, Position position, CancellationToken cancellation)
+    /// <param name="reachedLsn">How far the stream has come.</param>
+    public async Task RunAsync(Position position, long reachedLsn, CancellationToken cancellation)
     {
-        if (!settings.IsStreaming)
-            return;
         if (settings.HeartbeatInterval > TimeSpan.Zero && IsDue(ref heartbeatAt, settings.HeartbeatInterval))
         {
             if (settings.HeartbeatQuery is { } query)
-                await database.ExecuteAsync(query, cancellation);
-            batch.AddHeartbeat(position);
+                await parts.Database.ExecuteAsync(query, cancellation);
+            parts.Batch.AddHeartbeat(position with { Tables = parts.Watch.States.Stored });
         }
-        using CancellationTokenSource limit = new(AnswerMax, context.Time);
+        using CancellationTokenSource limit = new(AnswerMax, parts.Context.Time);
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {
-            await MeasureAsync(either.Token);
+            await InspectAsync(reachedLsn, either.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -37,30 +33,24 @@ internal sealed class Chores(Database database, Settings settings, ITaskContext 
         }
     }
 
-    private async Task MeasureAsync(CancellationToken cancellation)
+    private async Task InspectAsync(long reachedLsn, CancellationToken cancellation)
     {
         if (IsDue(ref gaugeAt, GaugeInterval))
-            context.SetGauge("retained_wal_bytes", await new Slot(database, settings, context).RetainedBytesAsync(cancellation));
-        if (IsDue(ref publicationAt, PublicationInterval))
         {
-            IReadOnlyList<Table> tables = await publication.FindUnpublishedAsync(
-                await Table.ReadAllAsync(database, cancellation),
-                cancellation
-            );
-            context.SetGauge("unpublished_tables", tables.Count);
-            string names = Table.Names(tables);
-            if (tables.Count > 0 && names != unpublished)
-                context.Logger.Unpublished(names, settings.PublicationName);
-            unpublished = names;
+            Slot slot = new(parts.Database, settings, parts.Context);
+            parts.Context.SetGauge("retained_wal_bytes", await slot.RetainedBytesAsync(cancellation));
         }
+        if (parts.Watch.IsDue)
+            await parts.Watch.RefreshAsync(cancellation);
+        await parts.Watch.ExplainNewFilesAsync(reachedLsn, cancellation);
     }
 
     private bool IsDue(ref long? last, TimeSpan interval)
     {
         // Ticks come a little early or late, which must not double an interval.
-        if (last is { } then && context.Time.GetElapsedTime(then) < interval - (settings.Tick / 2))
+        if (last is { } then && parts.Context.Time.GetElapsedTime(then) < interval - (settings.Tick / 2))
             return false;
-        last = context.Time.GetTimestamp();
+        last = parts.Context.Time.GetTimestamp();
         return true;
     }
 }

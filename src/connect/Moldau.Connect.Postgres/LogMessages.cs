@@ -43,15 +43,6 @@ internal static partial class LogMessages
     )]
     public static partial void SlotNotDropped(this ILogger logger, string slot, string cause);
 
-    [LoggerMessage(
-        11209,
-        LogLevel.Warning,
-        "Changes of {Tables} are not captured, because the publication {Publication} does not send them. Add the tables to it; with "
-            + "publication.autocreate.mode=filtered, restart the task. A partitioned table needs publish_via_partition_root, "
-            + "or filters that include its partitions. Unlogged tables cannot be published"
-    )]
-    public static partial void Unpublished(this ILogger logger, string tables, string publication);
-
     [LoggerMessage(11210, LogLevel.Warning, "The column {Column} {Problem}")]
     public static partial void Column(this ILogger logger, string column, string problem);
 
@@ -64,11 +55,21 @@ internal static partial class LogMessages
     [LoggerMessage(11213, LogLevel.Warning, "{Key} is not in effect: {Cause}")]
     public static partial void NotInEffect(this ILogger logger, string key, string cause);
 
-    [LoggerMessage(
-        11214,
-        LogLevel.Warning,
-        "Skipped a TRUNCATE of {Tables}, so topics and copies keep the old rows. Set skipped.operations=none for a record of each "
-            + "truncation, or skipped.operations=t to skip them without this warning"
-    )]
-    public static partial void TruncateSkipped(this ILogger logger, string tables);
+    [LoggerMessage(12200, LogLevel.Warning, "The table {Table} is incomplete. {Cause}")]
+    public static partial void TableIncomplete(this ILogger logger, string table, string? cause);
+
+    [LoggerMessage(12201, LogLevel.Information, "The incremental snapshot of {Table} is complete")]
+    public static partial void TableRead(this ILogger logger, string table);
+
+    [LoggerMessage(12202, LogLevel.Warning, "Gave up the incremental snapshot of {Table}. {Cause}")]
+    public static partial void SnapshotGivenUp(this ILogger logger, string table, string cause);
+
+    [LoggerMessage(12203, LogLevel.Information, "Carried out the signal {Id} of the type {Type}")]
+    public static partial void SignalAccepted(this ILogger logger, string id, string type);
+
+    [LoggerMessage(12204, LogLevel.Warning, "Refused the signal {Id}: {Cause}")]
+    public static partial void SignalRefused(this ILogger logger, string id, string cause);
+
+    [LoggerMessage(12205, LogLevel.Information, "The signal {Id} says: {Text}")]
+    public static partial void SignalLogged(this ILogger logger, string id, string text);
 }

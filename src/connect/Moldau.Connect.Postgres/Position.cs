@@ -56,6 +56,9 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
     /// <summary>Gets the <c>ctid</c> of the snapshot's last row, as the block number times 65,536 plus the item number.</summary>
     public long Row { get; init; }
 
+    /// <summary>Gets the states of the tables, or null in an offset that Debezium or an earlier release has written.</summary>
+    public StoredState? Tables { get; init; }
+
     /// <summary>Gets the highest LSN that is known to have been read.</summary>
     public long Reach => Math.Max(Start, Lsn);
 
@@ -73,8 +76,9 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
     {
         long lsn = Number("lsn") ?? Number("lsn_commit") ?? throw new ConnectException("The offset needs the number 'lsn'.");
         WalIdentity? wal = Text("system_id") is { } id ? new(id, Number("timeline") ?? 1) : null;
-        Position position = new(wal, Number("lsn_commit") ?? Number("lsn_proc") ?? lsn);
-        bool isSnapshot = IsTrue("snapshot") || Text("snapshot") == "INITIAL";
+        StoredState? tables = Text("tables") is { } text ? StoredState.Parse(text) : null;
+        Position position = new(wal, Number("lsn_commit") ?? Number("lsn_proc") ?? lsn) { Tables = tables };
+        bool isSnapshot = (IsTrue("snapshot") || Text("snapshot") == "INITIAL") && tables is not { State.IsSnapshotPending: true };
         if (isSnapshot && !IsTrue("last_snapshot_record") && !IsTrue("snapshot_completed"))
         {
             return Text("snapshot_xids") is { } xids
@@ -128,24 +132,43 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
         };
         // Given lsn_proc, Debezium skips until it meets that LSN. Between transactions it could meet it in the middle of the next one.
         if (Operation is not null)
-            (entries["lsn_proc"], entries["txId"]) = (Lsn, TxId);
+        {
+            entries["lsn_proc"] = Lsn;
+            entries["txId"] = TxId;
+        }
         if (Ordinal > 0)
             entries["lsn_events_processed"] = (long)Ordinal;
         if (EventCounts is not null)
             entries["transaction_id"] = Invariant($"{TxId}");
         foreach ((string table, long count) in EventCounts ?? [])
             entries["transaction_data_collection_order_" + table] = count;
+        AddSnapshot(entries);
+        if (Wal is not null)
+        {
+            entries["system_id"] = Wal.SystemId;
+            entries["timeline"] = Wal.Timeline;
+        }
+        if (Tables is not null)
+            entries["tables"] = Tables.Text;
+        return entries;
+    }
+
+    // Debezium takes a new snapshot if it finds one that has not ended.
+    private void AddSnapshot(Dictionary<string, object?> entries)
+    {
+        if (Snapshot is not null || Tables is { State.IsSnapshotPending: true })
+        {
+            entries["snapshot"] = true;
+            entries["last_snapshot_record"] = false;
+            entries["snapshot_completed"] = false;
+        }
         if (Snapshot is null)
         {
             entries["messageType"] = Operation ?? "COMMIT";
+            return;
         }
-        else
-        {
-            (entries["snapshot"], entries["last_snapshot_record"], entries["snapshot_completed"]) = (true, false, false);
-            (entries["snapshot_xids"], entries["snapshot_tables"], entries["snapshot_row"]) = (Snapshot.Xids, Snapshot.Tables ?? "", Row);
-        }
-        if (Wal is not null)
-            (entries["system_id"], entries["timeline"]) = (Wal.SystemId, Wal.Timeline);
-        return entries;
+        entries["snapshot_xids"] = Snapshot.Xids;
+        entries["snapshot_tables"] = Snapshot.Tables ?? "";
+        entries["snapshot_row"] = Row;
     }
 }

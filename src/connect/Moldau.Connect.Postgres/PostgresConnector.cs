@@ -20,15 +20,10 @@ internal sealed class PostgresConnector : SourceConnector
         try
         {
             Settings settings = new(config);
-            await using Database database = await Database.OpenAsync(settings, context, cancellation);
-            Catalog catalog = await Catalog.ReadAsync(database, settings, context.Logger, cancellation);
-            List<ConfigProblem> warnings = await catalog.FindWarningsAsync(cancellation);
-            if (!settings.IsStreaming)
-                return warnings;
-            await new Publication(database, settings).PlanAsync(catalog, cancellation);
-            if (await new Slot(database, settings, context).FindSharingAsync(cancellation) is { } sharing)
-                warnings.Add(sharing);
-            return warnings;
+            if (settings.Signals.Topic is { } topic)
+                SignalConsumer.OptionsOf(topic);
+            await using Database database = await Database.OpenAsync(settings.Connection, context, cancellation);
+            return await FindProblemsAsync(settings, database, context, cancellation);
         }
         catch (ConfigException invalid)
         {
@@ -57,5 +52,42 @@ internal sealed class PostgresConnector : SourceConnector
             Position.Parse(offset);
         }
         return new(true);
+    }
+
+    private static async Task<List<ConfigProblem>> FindProblemsAsync(
+        Settings settings,
+        Database database,
+        IConnectorContext context,
+        CancellationToken cancellation
+    )
+    {
+        Survey survey = await Survey.TakeAsync(database, settings, cancellation);
+        LayoutRules rules = await LayoutRules.ReadAsync(database, settings, context.Logger, static (_, _) => { }, cancellation);
+        ConfigReview review = await ConfigReview.ReadAsync(settings, survey, new(database, rules), cancellation);
+        Publisher publisher = new(database, settings, context.Logger);
+        if (settings.IsStreaming)
+            await publisher.CheckAsync(survey, cancellation);
+        if (review.FindErrors().ToList() is [_, ..] errors)
+            return errors;
+        List<ConfigProblem> warnings = [.. review.FindWarnings(), .. FindIncomplete(settings, survey, publisher)];
+        if (settings.IsStreaming && await new Slot(database, settings, context).FindSharingAsync(cancellation) is { } sharing)
+            warnings.Add(sharing);
+        return warnings;
+    }
+
+    // These are no errors, so that one table cannot keep a connector from getting a new password.
+    private static IEnumerable<ConfigProblem> FindIncomplete(Settings settings, Survey survey, Publisher publisher)
+    {
+        TableFaults faults = new(settings, survey, static _ => false);
+        foreach (Table table in survey.Captured)
+        {
+            bool isToBePublished =
+                settings.IsStreaming && table.IsLogged && publisher.Publishes(survey) && survey.Publication?.Covers(table) != true;
+            string? cause = isToBePublished ? publisher.Foresee(survey, table) : faults.WhyInterrupted(table) ?? faults.WhyFlawed(table);
+            if (settings.Snapshot.Includes(table.FullName))
+                cause ??= faults.WhyUnreadable(table);
+            if (cause is not null)
+                yield return new("table.include.list", $"{table} will be incomplete. {cause}", IsWarning: true);
+        }
     }
 }

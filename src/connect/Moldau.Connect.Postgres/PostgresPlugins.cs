@@ -7,8 +7,8 @@ namespace Moldau.Connect.Postgres;
 public static class PostgresPlugins
 {
     /// <summary>
-    /// Registers <c>PostgresConnector</c>, <c>ExtractNewRecordState</c>, <c>EventRouter</c> and <c>DecodeLogicalDecodingMessageContent</c>
-    /// under Debezium's class names.
+    /// Registers <c>PostgresConnector</c>, <c>ExtractNewRecordState</c>, <c>EventRouter</c>, <c>ByLogicalTableRouter</c>,
+    /// <c>DecodeLogicalDecodingMessageContent</c> and <c>BinaryDataConverter</c> under Debezium's class names.
     /// </summary>
     /// <param name="plugins">The classes of a worker.</param>
     /// <param name="logger">The log in which <c>EventRouter</c> reports updates of an outbox, and payloads that it cannot expand.</param>
@@ -21,6 +21,12 @@ public static class PostgresPlugins
             )
             .AddTransformation("io.debezium.transforms.outbox.EventRouter", EventRouter.Keys, config =>
                 new EventRouter(config, plugins, logger ?? NullLogger.Instance).Apply
+            )
+            .AddTransformation("io.debezium.transforms.ByLogicalTableRouter", LogicalTableRouter.Keys, static config =>
+                new LogicalTableRouter(config).Apply
+            )
+            .AddConverter("io.debezium.converters.BinaryDataConverter", BinaryDataConverter.Keys, (config, role) =>
+                BinaryDataConverter.Create(config, role, plugins)
             )
             .AddTransformation(
                 "io.debezium.connector.postgresql.transforms.DecodeLogicalDecodingMessageContent",

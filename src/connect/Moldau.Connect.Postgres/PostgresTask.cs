@@ -1,8 +1,6 @@
-using Npgsql.Replication;
-
 namespace Moldau.Connect.Postgres;
 
-/// <summary>Reads the snapshot, and then the stream. It has no thread of its own: the worker's polls do all the work.</summary>
+/// <summary>Reads the snapshot, and then the stream with the chunks of incremental snapshots. The worker's polls drive all the work.</summary>
 /// <remarks>
 /// The slot is confirmed only up to an offset that Kafka has stored. A slot that lies beyond the stored offset therefore proves that
 /// changes are missing. A failure ends the instance, and the worker starts another from the stored offset.
@@ -14,13 +12,12 @@ internal sealed class PostgresTask : SourceTask
 
     // Held by a poll, and while the stream is closed.
     private readonly SemaphoreSlim gate = new(1);
-    private ISourceTaskContext context = null!;
-    private Settings settings = null!;
-    private RecordBatch batch = null!;
-    private Catalog catalog = null!;
-    private Chores chores = null!;
     private Database? database;
+    private TaskParts parts = null!;
+    private Chores chores = null!;
+    private SignalConsumer? signals;
     private SnapshotReader? snapshot;
+    private CatchUp? catchUp;
     private ChangeStream? stream;
     private ITimer? unpolled;
     private Task? tick;
@@ -29,23 +26,30 @@ internal sealed class PostgresTask : SourceTask
     private volatile Position? committed;
     private bool isHealthy;
 
+    private Settings Settings => parts.Settings;
+
+    private TableStates States => parts.Watch.States;
+
+    private bool IsSnapshotRunning => snapshot is not null || States.State.IsSnapshotPending;
+
     public override async ValueTask StartAsync(ConnectConfig config, ISourceTaskContext context, CancellationToken cancellation)
     {
-        (this.context, settings) = (context, new(config));
-        batch = new(settings, context);
+        Settings settings = new(config);
         try
         {
-            database = await Database.OpenAsync(settings, context, cancellation);
-            catalog = await Catalog.ReadAsync(database, settings, context.Logger, cancellation);
-            await (settings.IsStreaming ? OpenSlotAsync(database, cancellation) : OpenWithoutSlotAsync(database, cancellation));
-            foreach (ConfigProblem warning in await catalog.FindWarningsAsync(cancellation))
-                context.Logger.Caution(warning.Key, warning.Message);
+            database = await Database.OpenAsync(settings.Connection, context, cancellation);
+            (parts, position, committed, snapshot) = settings.IsStreaming
+                ? await TaskStart.WithSlotAsync(settings, context, database, cancellation)
+                : await TaskStart.WithoutSlotAsync(settings, context, database, cancellation);
         }
         catch (Exception failure) when (Database.Translate(failure) is { } translated)
         {
             throw translated;
         }
-        chores = new(database, settings, context);
+        chores = new(parts);
+        if (settings is { IsStreaming: true, Signals.Topic: { } topic })
+            signals = new(topic, parts);
+        ReportTables();
         unpolled = context.Time.CreateTimer(state => _ = LeaveSlotAsync(), null, UnpolledMax, Timeout.InfiniteTimeSpan);
         isHealthy = true;
     }
@@ -55,9 +59,9 @@ internal sealed class PostgresTask : SourceTask
         await gate.WaitAsync(cancellation);
         try
         {
-            batch.Clear();
+            parts.Batch.Clear();
             await FillAsync(cancellation);
-            return batch.Records;
+            return parts.Batch.Records;
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
@@ -69,6 +73,26 @@ internal sealed class PostgresTask : SourceTask
         finally
         {
             unpolled!.Change(UnpolledMax, Timeout.InfiniteTimeSpan);
+            gate.Release();
+        }
+    }
+
+    public override async ValueTask RequestSnapshotAsync(SnapshotRequest request, CancellationToken cancellation)
+    {
+        if (!Settings.IsStreaming)
+            throw new ConfigException("snapshot.mode", "with initial_only there is no stream, which an incremental snapshot needs");
+        await gate.WaitAsync(cancellation);
+        try
+        {
+            await parts.Signals.RequestAsync(request, cancellation);
+            ReportTables();
+        }
+        catch (Exception failure) when (Database.Translate(failure) is { } translated)
+        {
+            throw translated;
+        }
+        finally
+        {
             gate.Release();
         }
     }
@@ -86,108 +110,111 @@ internal sealed class PostgresTask : SourceTask
             await unpolled.DisposeAsync();
         await gate.WaitAsync();
         await CloseStreamAsync();
-        if (snapshot is not null)
-            await snapshot.DisposeAsync();
-        if (isHealthy && settings is { DropsSlotOnStop: true, IsStreaming: true })
-            await new Slot(database!, settings, context).DropOnStopAsync();
+        foreach (IAsyncDisposable? part in (IAsyncDisposable?[])[snapshot, signals, parts?.Chunks])
+            await (part?.DisposeAsync() ?? default);
+        if (isHealthy && parts?.Settings is { Slot.IsDroppedOnStop: true, IsStreaming: true } settings)
+            await new Slot(database!, settings, parts.Context).DropOnStopAsync();
         if (database is not null)
             await database.DisposeAsync();
         gate.Release();
         await base.DisposeAsync();
     }
 
-    private async Task OpenSlotAsync(Database database, CancellationToken cancellation)
-    {
-        await using LogicalReplicationConnection replication = await database.OpenReplicationAsync(cancellation);
-        Slot slot = new(database, settings, context);
-        // The slot comes first: an earlier instance stores an offset before it confirms it.
-        await slot.InspectAsync(replication, cancellation);
-        Position? stored = await ReadOffsetAsync(cancellation);
-        if (stored is null && await slot.FindSharingAsync(cancellation) is { } sharing)
-            context.Logger.Caution(sharing.Key, sharing.Message);
-        string? gap = stored is null ? null : await slot.FindGapAsync(replication, stored, cancellation);
-        Publication publication = new(database, settings);
-        if (gap is not null)
-            slot.AcceptOrRefuse(gap, stored!);
-        else if (stored is not null)
-            await publication.RequireAsync(cancellation);
-        await publication.ApplyAsync(catalog, context.Logger, cancellation);
-        string? exported = await slot.CreateIfUnusableAsync(replication, cancellation);
-
-        committed = gap is null ? stored : null;
-        position = committed is null ? slot.Position : committed with { Wal = committed.Wal is null ? null : slot.Position.Wal };
-        if (settings.NeedsSnapshot(isFinished: stored is { Snapshot: null }, hasGap: gap is not null))
-            await BeginSnapshotAsync(
-                new(slot.Position.Wal, position.Start) { Snapshot = position.Snapshot, Row = position.Row },
-                exported,
-                cancellation
-            );
-        else
-            position = position with { Snapshot = null };
-    }
-
-    private async Task OpenWithoutSlotAsync(Database database, CancellationToken cancellation)
-    {
-        position = await ReadOffsetAsync(cancellation)
-            ?? new(null, await database.CurrentLsnAsync(cancellation)) { Snapshot = new("", null) };
-        if (position.Snapshot is not null)
-            await BeginSnapshotAsync(position, exported: null, cancellation);
-    }
-
-    private async Task<Position?> ReadOffsetAsync(CancellationToken cancellation) =>
-        await context.ReadOffsetAsync(settings.Partition, cancellation) is { } offset ? Position.Parse(offset) : null;
-
-    private async Task BeginSnapshotAsync(Position from, string? exported, CancellationToken cancellation)
-    {
-        snapshot = new(await Database.OpenAsync(settings, context, cancellation), settings, context, from);
-        await snapshot.BeginAsync(exported, cancellation);
-        position = snapshot.Position;
-    }
-
     private async ValueTask FillAsync(CancellationToken cancellation)
     {
+        List<SourceRecord> records = parts.Batch.Records;
+        tick ??= Task.Delay(Settings.Tick, parts.Context.Time, cancellation);
         // The first offset is returned alone, so that it is stored even if the first record fails.
-        bool isDue = reported is null;
-        tick ??= Task.Delay(settings.Tick, context.Time, cancellation);
-        if (!isDue)
+        if (reported is not null)
             await ReadAsync(tick, cancellation);
-        if (!isDue && tick.IsCompleted)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            (tick, isDue) = (null, true);
-            position = stream?.PassQuietWal() ?? position;
-            await ConfirmAsync();
-            await chores.RunAsync(batch, position, cancellation);
-        }
-        if (batch.Records is [.., var last])
-            (reported, isDue) = (last.SourceOffset as Position, true);
-        if (isDue && !ReferenceEquals(position, reported))
-            batch.Records.Add(SourceRecord.OffsetOnly(settings.Partition, reported = position));
+        bool isTick = reported is not null && tick.IsCompleted;
+        if (isTick)
+            await TickAsync(cancellation);
+        if (stream is not null)
+            await stream.CheckTimelineAsync(cancellation);
+
+        if (!isTick && records.Count == 0 && reported?.Tables == States.Stored)
+            return;
+        Position? last = records.Count == 0 ? reported : records[^1].SourceOffset as Position;
+        reported = position.Tables == States.Stored ? position : position with { Tables = States.Stored };
+        if (reported != last)
+            records.Add(SourceRecord.OffsetOnly(Settings.Partition, reported));
+    }
+
+    private async Task TickAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        tick = null;
+        catchUp?.Tick();
+        position = stream?.PassQuietWal() ?? position;
+        await ConfirmAsync();
+        if (Settings.IsStreaming)
+            await chores.RunAsync(position, Math.Max(position.Start, stream?.ReachedLsn ?? 0), cancellation);
+        if (signals is not null)
+            await signals.RunAsync(cancellation);
+        ReportTables();
+    }
+
+    private void ReportTables()
+    {
+        if (!IsSnapshotRunning)
+            parts.Watch.QueueRepairs();
+        parts.Report.Publish(IsSnapshotRunning);
     }
 
     private async ValueTask ReadAsync(Task until, CancellationToken cancellation)
     {
         if (snapshot is not null)
         {
-            await snapshot.ReadAsync(batch, cancellation);
-            position = snapshot.Position;
-            if (position.Snapshot is null)
-                await Interlocked.Exchange(ref snapshot, null).DisposeAsync();
+            await ReadSnapshotAsync(snapshot, cancellation);
+            return;
         }
-        else if (settings.IsStreaming)
-        {
-            stream ??= await ChangeStream.OpenAsync(database!, catalog, settings, context, position, cancellation);
-            await stream.ReadAsync(batch, until, cancellation);
-            position = stream.Position;
-        }
-        else
+        if (!Settings.IsStreaming)
         {
             await until;
+            return;
         }
+        stream ??= await ChangeStream.OpenAsync(parts, position, cancellation);
+        if (States.State.IsSnapshotPending)
+        {
+            await CatchUpAsync(stream, until, cancellation);
+            return;
+        }
+        Task? chunk = await parts.Chunks.AdvanceAsync(stream.ReachedLsn, stream.Position, cancellation);
+        await stream.ReadAsync(chunk is null ? until : Task.WhenAny(until, chunk), parts.Chunks.Watermark, cancellation);
+        position = stream.Position;
+    }
+
+    private async ValueTask ReadSnapshotAsync(SnapshotReader reader, CancellationToken cancellation)
+    {
+        await reader.ReadAsync(cancellation);
+        position = reader.Position;
+        if (position.Snapshot is not null)
+            return;
+        snapshot = null;
+        await reader.DisposeAsync();
+        ReportTables();
+    }
+
+    private async Task CatchUpAsync(ChangeStream open, Task until, CancellationToken cancellation)
+    {
+        catchUp ??= await CatchUp.BeginAsync(parts, cancellation);
+        await open.ReadAsync(until, catchUp.Watermark, cancellation);
+        position = open.Position;
+        if (position.Operation is not null || !await catchUp.IsOverAsync(open.ReachedLsn, cancellation))
+            return;
+        await open.CheckTimelineAsync(cancellation);
+        Position origin = position with { Wal = open.Wal };
+        catchUp = null;
+        await CloseStreamAsync();
+        await new Slot(parts.Database, Settings, parts.Context).AwaitReleaseAsync(cancellation);
+        await parts.Watch.RefreshAsync(cancellation);
+        snapshot = await SnapshotReader.BeginAsync(parts, origin, exported: null, cancellation);
+        position = snapshot.Position;
     }
 
     private Task ConfirmAsync() =>
-        settings.ConfirmsSlot && stream is not null && committed is { } stored ? stream.ConfirmAsync(stored.Start) : Task.CompletedTask;
+        stream is not null && Settings.Slot.IsConfirmed && committed is { } stored ? stream.ConfirmAsync(stored.Start) : Task.CompletedTask;
 
     private async Task LeaveSlotAsync()
     {
@@ -196,7 +223,7 @@ internal sealed class PostgresTask : SourceTask
         try
         {
             if (stream is not null)
-                context.Logger.SlotLeft(settings.SlotName, UnpolledMax.TotalSeconds);
+                parts.Context.Logger.SlotLeft(Settings.Slot.Name, UnpolledMax.TotalSeconds);
             await CloseStreamAsync();
         }
         finally
@@ -207,9 +234,10 @@ internal sealed class PostgresTask : SourceTask
 
     private async Task CloseStreamAsync()
     {
-        if (stream is null)
+        if (stream is not { } open)
             return;
         await ConfirmAsync();
-        await Interlocked.Exchange(ref stream, null).DisposeAsync();
+        stream = null;
+        await open.DisposeAsync();
     }
 }

@@ -63,6 +63,15 @@ public sealed partial class AvroTests(Servers servers) : IDisposable
         folder.Delete(recursive: true);
     }
 
+    // The keys with which NULL becomes a column's default, as in Java's worker.
+    private static string[] ReplacingNulls(JsonObject config) =>
+        [
+            "key.converter.ignore.default.for.nullables",
+            "value.converter.ignore.default.for.nullables",
+            .. from alias in $"{config["transforms"]}".Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            select $"transforms.{alias}.replace.null.with.default",
+        ];
+
     // The field __source_ts_ms after the operation "r".
     [GeneratedRegex("(?<=02027202)[0-9A-F]{12}")]
     private static partial Regex SnapshotTime();
@@ -93,7 +102,12 @@ public sealed partial class AvroTests(Servers servers) : IDisposable
                 Settings = debezium is null ? [] : new Dictionary<string, string> { ["moldau.registry.listener"] = test.registry },
             };
             broker = await NodeProcess.StartedAsync(new MoldauProgram(MoldauProgram.BuiltExecutable()), setup, Token);
-            string[] avro = ["converter=io.confluent.connect.avro.AvroConverter", $"converter.schema.registry.url={test.registry}"];
+            string[] avro =
+            [
+                "converter=io.confluent.connect.avro.AvroConverter",
+                $"converter.schema.registry.url={test.registry}",
+                "converter.ignore.default.for.nullables=false",
+            ];
             worker = new(
                 setup.Folder + "-worker",
                 setup.Bootstrap,
@@ -106,6 +120,10 @@ public sealed partial class AvroTests(Servers servers) : IDisposable
             (connector, JsonObject config) = ((string)body["name"]!, body["config"]!.AsObject());
             foreach (string key in (string[])["database.hostname", "database.port", "database.user", "database.dbname"])
                 config[key] = capture.Config[key];
+            foreach (string key in debezium is null ? ReplacingNulls(config) : [])
+                config[key] = key.EndsWith("nullables", StringComparison.Ordinal) ? "false" : "true";
+            config.TryAdd("skipped.operations", "t");
+            config.TryAdd("include.unknown.datatypes", "false");
             foreach (
                 string key in config
                     .Select(static entry => entry.Key)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Moldau.Connect.Testing;
 using Moldau.Processes;
@@ -10,6 +11,8 @@ namespace Moldau.Connect.Postgres.Tests;
 internal sealed class Capture(PostgresServer server, string name) : IAsyncDisposable, ILogger
 {
     private const string EndMark = "end.of.test";
+
+    private long configRevision;
 
     public static ConnectPlugins Plugins { get; } = new ConnectPlugins().AddPostgres();
 
@@ -31,7 +34,7 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
             ["status.update.interval.ms"] = "20",
         };
 
-    public TimeProvider Time { get; set; } = TimeProvider.System;
+    public TimeProvider Time { get; set; } = new SkippingTime();
 
     public ConcurrentQueue<string> Warnings { get; } = new();
 
@@ -39,6 +42,9 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
 
     /// <summary>Gets the committed offset, as it comes back from JSON.</summary>
     public IReadOnlyDictionary<string, object?>? Offset => Driver?.Offsets.SingleOrDefault().Offset;
+
+    /// <summary>Gets each table with its state, as in <c>public.items Streaming</c>.</summary>
+    public IEnumerable<string> States => Driver!.Tables.Select(static table => $"{table.Name} {table.State}");
 
     public static async Task<Capture> CreateAsync(PostgresServer server, string name, string sql, params string[] config)
     {
@@ -59,6 +65,7 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
     /// <summary>Sets keys, written as <c>KEY=VALUE</c>, and removes those without a value.</summary>
     public Capture With(params string[] entries)
     {
+        configRevision++;
         foreach (string[] entry in entries.Select(static entry => entry.Split('=', 2)))
         {
             if (entry is [var key, var value])
@@ -81,6 +88,15 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
         return connection;
     }
 
+    /// <summary>Returns a connection with an open transaction that has run a statement.</summary>
+    public async Task<NpgsqlConnection> BeginAsync(string sql)
+    {
+        NpgsqlConnection connection = await ConnectAsync();
+        await using NpgsqlCommand command = new($"BEGIN; {sql}", connection) { AllResultTypesAreUnknown = true };
+        await command.ExecuteNonQueryAsync(Token);
+        return connection;
+    }
+
     /// <summary>Runs each text as one transaction, and returns the first value of the last one as text.</summary>
     public async Task<string?> SqlAsync(params string[] transactions)
     {
@@ -94,7 +110,13 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
         return result as string;
     }
 
-    public SourceTaskDriver NewDriver() => new(Plugins, new Dictionary<string, string>(Config)) { Logger = this, Time = Time };
+    public SourceTaskDriver NewDriver() =>
+        new(Plugins, new Dictionary<string, string>(Config))
+        {
+            Logger = this,
+            Time = Time,
+            ConfigRevision = configRevision,
+        };
 
     /// <summary>Ends the running task as a crash does, and starts one with the present keys, from the committed offset.</summary>
     public Task StartAsync() => StartFromAsync(Offset);
@@ -143,6 +165,30 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
     }
 
     public async Task<string> DrainBriefAsync() => string.Join(' ', (await DrainAsync()).Select(Brief));
+
+    /// <summary>Lets a minute pass, and drains until the task has compared its tables and reads none any more. Returns the records.</summary>
+    public async Task<List<SourceRecord>> SettleAsync()
+    {
+        List<SourceRecord> records = await DrainAsync();
+        ((SkippingTime)Time).Skip(TimeSpan.FromMinutes(1));
+        // A drain ends with a tick. One tick surveys, a later one explains new files, and a further one shows what was read.
+        for (int quiet = 0; quiet < 3; quiet = Driver!.Tables.Any(static table => table.State == TableState.Reading) ? 0 : quiet + 1)
+            records.AddRange(await DrainAsync());
+        return records;
+    }
+
+    public async Task<string> SettleBriefAsync() => string.Join(' ', (await SettleAsync()).Select(Brief));
+
+    /// <summary>Returns why a table is incomplete.</summary>
+    public string CauseOf(string table) =>
+        Assert.Single(Driver!.Tables, each => each.Name == table && each.State == TableState.Incomplete).Cause!;
+
+    /// <summary>Runs the statement that the cause of an incomplete table advises.</summary>
+    public async Task FollowAdviceAsync(string table, string statement)
+    {
+        Assert.Matches(statement, CauseOf(table));
+        await SqlAsync(Regex.Match(CauseOf(table), statement).Value);
+    }
 
     /// <summary>Waits until a query is true, and meanwhile polls and commits.</summary>
     public async Task UntilAsync(string condition, bool polls = true)

@@ -28,13 +28,16 @@ public sealed class ConfigurationTests(Servers servers)
     {
         Settings old = Parse(
             "topic.prefix database.server.name=my-db column.blacklist=.*secret toasted.value.placeholder=? transaction.topic=tx.${database.server.name} "
-                + "truncate.handling.mode=include sanitize.field.names=true"
+                + "truncate.handling.mode=include sanitize.field.names=true provide.transaction.metadata=true"
         );
 
-        Assert.Equal(("my-db", "tx.my-db", "avro", "avro"), (old.Prefix, old.TransactionTopic, old.SchemaNameMode, old.FieldNameMode));
-        Assert.Equal((false, 0), (old.Columns.Admits("public.a.secret"), old.Skipped.Count));
-        Assert.Equal("?"u8.ToArray(), old.Placeholder);
-        Assert.Equal(("shop", "none"), Parse("database.server.name=my-db") is var both ? (both.Prefix, both.SchemaNameMode) : default);
+        Assert.Equal(
+            ("my-db", "tx.my-db", NameMode.Avro, NameMode.Avro),
+            (old.Prefix, old.TransactionTopic, old.SchemaNames, old.FieldNames)
+        );
+        Assert.Equal((false, Operations.None), (old.Columns.Admits("public.a.secret"), old.Skipped));
+        Assert.Equal("?"u8.ToArray(), old.Values.Placeholder);
+        Assert.Equal(("shop", NameMode.None), Parse("database.server.name=my-db") is var both ? (both.Prefix, both.SchemaNames) : default);
     }
 
     [Theory]
@@ -49,16 +52,19 @@ public sealed class ConfigurationTests(Servers servers)
     [InlineData("column.mask.with.chars=a", "column.mask.with.chars")]
     [InlineData("column.mask.hash.CRC.with.salt.secret=a", "column.mask.hash.CRC.with")]
     [InlineData("converters=mine", "converters")]
-    [InlineData("signal.data.collection=public.signals", "signal.data.collection")]
+    [InlineData("signal.enabled.channels=source,jmx", "signal.enabled.channels")]
+    [InlineData("signal.enabled.channels=kafka", "signal.kafka.bootstrap.servers")]
+    [InlineData("snapshot.select.statement.overrides=a.b", "snapshot.select.statement.overrides.a.b")]
+    [InlineData("post.processors=mine mine.type=org.example.Mine", "mine.type")]
     [InlineData("snapshot.mode=custom", "snapshot.mode")]
     public void What_cannot_be_honoured_is_refused_by_its_key(string keys, string key) =>
         Assert.Equal(key, Assert.Throws<ConfigException>(() => Parse(keys)).Key);
 
     [Theory]
-    [InlineData("column.mask.with.5.chars=public.orders.title,public.orders.titel", "column.mask.with.5.chars: 'public.orders.titel'")]
-    [InlineData("column.mask.hash.MD5.with.salt.secret=title", "column.mask.hash.MD5.with: 'title'")]
+    [InlineData("column.mask.with.5.chars=public.orders.title,.*titel", "column.mask.with.5.chars: '.*titel'")]
+    [InlineData("column.mask.hash.MD5.with.salt.secret=t.*", "column.mask.hash.MD5.with: 't.*'")]
     [InlineData("column.truncate.to.5.chars=title", "column.truncate.to.5.chars: 'title'")]
-    [InlineData("column.exclude.list=orders.price,PUBLIC.orders.t.*", "column.exclude.list: 'orders.price'")]
+    [InlineData("column.exclude.list=orders.p.*,PUBLIC.orders.t.*", "column.exclude.list: 'orders.p.*'")]
     [InlineData("column.whitelist=public.orders.id,price", "column.whitelist: 'price'")]
     [InlineData("column.propagate.source.type=price", "column.propagate.source.type: 'price'")]
     [InlineData("datatype.propagate.source.type=.*text,.*uuid", "datatype.propagate.source.type: '.*uuid'")]
@@ -145,10 +151,72 @@ public sealed class ConfigurationTests(Servers servers)
         Assert.Equal("r1 c2", await capture.DrainBriefAsync());
         await Assert.ThrowsAsync<RetriableException>(capture.With("database.password=wrong").StartAsync);
         File.Delete(trusted);
-
-        static string Write(string file, string text) =>
-            $"COPY (SELECT regexp_split_to_table('{text}', E'\\n')) TO PROGRAM 'umask 077; cat >{file}'";
     }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task A_client_key_may_be_PEM_DER_or_PKCS_12()
+    {
+        using RSA key = RSA.Create(2048);
+        using X509Certificate2 certificate = new CertificateRequest(
+            "CN=capture",
+            key,
+            HashAlgorithmName.SHA256,
+            RSASignaturePadding.Pkcs1
+        ).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
+        await using PostgresServer server = await Servers.StartOwnAsync();
+        await using Capture capture = await CreateAsync(
+            server,
+            "shop",
+            "CREATE TABLE items (id serial PRIMARY KEY); CREATE ROLE capture SUPERUSER LOGIN"
+        );
+        await capture.SqlAsync(
+            Write("server.crt", certificate.ExportCertificatePem()),
+            Write("server.key", key.ExportPkcs8PrivateKeyPem()),
+            Write("pg_hba.conf", "host all postgres all trust\nhostssl all capture all cert"),
+            "ALTER SYSTEM SET ssl = on",
+            "ALTER SYSTEM SET ssl_ca_file = 'server.crt'"
+        );
+        await server.StopAsync();
+        await server.StartAsync();
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("moldau-keys-");
+        string keyFile = Path.Join(folder.FullName, "key");
+        await File.WriteAllTextAsync(keyFile + ".crt", certificate.ExportCertificatePem(), Token);
+        capture.With(
+            "database.user=capture",
+            "database.sslmode=require",
+            "database.sslpassword=open",
+            $"database.sslkey={keyFile}",
+            $"database.sslcert={keyFile}.crt"
+        );
+        byte[][] forms =
+        [
+            System.Text.Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()),
+            key.ExportPkcs8PrivateKey(),
+            key.ExportRSAPrivateKey(),
+            key.ExportEncryptedPkcs8PrivateKey("open", new(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 10)),
+            certificate.Export(X509ContentType.Pkcs12, "open"),
+        ];
+
+        foreach (byte[] form in forms)
+        {
+            await File.WriteAllBytesAsync(keyFile, form, Token);
+            await capture.StartAsync();
+            await capture.SqlAsync("INSERT INTO items DEFAULT VALUES");
+            Assert.Single(await capture.DrainAsync());
+        }
+
+        Assert.Equal(
+            "database.sslkey",
+            Assert.Single(await capture.With("database.sslpassword=wrong").NewDriver().ValidateAsync(Token)).Key
+        );
+        await File.WriteAllBytesAsync(keyFile, forms[1][..100], Token);
+        Assert.Equal("database.sslkey", (await Assert.ThrowsAsync<ConfigException>(capture.StartAsync)).Key);
+        folder.Delete(recursive: true);
+    }
+
+    private static string Write(string file, string text) =>
+        $"COPY (SELECT regexp_split_to_table('{text}', E'\\n')) TO PROGRAM 'umask 077; cat >{file}'";
 
     private static Settings Parse(string keys)
     {

@@ -28,6 +28,8 @@ public sealed partial class GoldenTests(Servers servers)
         ("3.7", """(?<="c_name":)(null|"name")|(?<="n":1,"c_bytea":)(null|"\?\?")"""),
         // Debezium's snapshot and stream disagree on the size of numeric without a precision.
         ("3.7", """(?<=\.column\.length":)("0"|"131089","__debezium.source.column.scale":"0")"""),
+        // Debezium marks an integer as masked, and sends it as it is. The test leaves that column without a mask.
+        ("3.7", ""","parameters":\{"masked":"true"\}(?=,"field":"c_int4")"""),
         // What later versions have added: headers, fields, and versions of schemas.
         (
             "2.7 1.9",
@@ -58,9 +60,11 @@ public sealed partial class GoldenTests(Servers servers)
         await using Capture capture = await servers.NewNamedAsync(
             name,
             Script("tables.sql", entry) + entry["setup"],
-            ["topic.prefix", .. config]
+            ["topic.prefix", .. config, .. DebeziumsDefaults(entry).Where(setting => entry["config"]![setting.Split('=')[0]] is null)]
         );
         capture.With("status.update.interval.ms=20");
+        if (name == "masks")
+            capture.With("column.mask.with.3.chars=public.kinds.d_text");
         await capture.StartAsync();
 
         List<SourceRecord> records = [];
@@ -79,7 +83,10 @@ public sealed partial class GoldenTests(Servers servers)
             .Where(record => capture.Config.ContainsKey("plugin.name") || !record.Topic.EndsWith(".message", StringComparison.Ordinal))
             .OrderBy(static record => record.Topic, StringComparer.Ordinal);
         string[] actual = [.. Serialize(compared, capture.Config).Select(line => Excuse(line, version, name))];
-        string[] expected = [.. Recorded.Value[name].Select(record => Excuse(Line(record), version, name))];
+        string[] expected =
+        [
+            .. Recorded.Value[name].Where(record => !IsCopyInRoot(record)).Select(record => Excuse(Line(record), version, name)),
+        ];
         Assert.NotEmpty(expected);
         string[] differences = [.. expected.Zip(actual, Difference).OfType<string>().Distinct().Take(8)];
         Assert.True(differences.Length == 0, string.Join('\n', differences));
@@ -107,6 +114,22 @@ public sealed partial class GoldenTests(Servers servers)
         // Debezium does not know this one either.
         Assert.Equal(name == "columns" ? ["retention.ms"] : [], unknown);
     }
+
+    // What moldau connector move sets.
+    private static IEnumerable<string> DebeziumsDefaults(JsonNode entry) =>
+        [
+            "include.unknown.datatypes=false",
+            "event.converting.failure.handling.mode=warn",
+            entry["config"]!["truncate.handling.mode"] is null ? "skipped.operations=t" : "skipped.operations=none",
+            "key.converter.replace.null.with.default=true",
+            "value.converter.replace.null.with.default=true",
+            .. from alias in $"{entry["config"]!["transforms"]}".Split(',', StringSplitOptions.TrimEntries)
+            select $"transforms.{alias}.replace.null.with.default=true",
+        ];
+
+    // Debezium's snapshot also writes the rows of partitions to the topic of their root, which gets none of their changes.
+    private static bool IsCopyInRoot(JsonNode record) =>
+        (string?)record["case"] != "masks" && $"{record["topic"]}".EndsWith(".parts", StringComparison.Ordinal);
 
     private static string Read(string file) =>
         File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "golden", file)).ReplaceLineEndings("\n");

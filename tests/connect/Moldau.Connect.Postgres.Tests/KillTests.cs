@@ -99,7 +99,7 @@ public sealed class KillTests : IAsyncDisposable
         await Task.WhenAll(from.CallAsync(HttpMethod.Get, "health"), to.CallAsync(HttpMethod.Get, "health"));
         ProcessStartInfo move = ChildProcess.Describe(
             Own.Executable,
-            ["connector", "move", "shop", "--from", from.Url, "--connect", to.Url]
+            ["connector", "move", "shop", "--from", from.Url, "--connect", to.Url, "--from-worker", from.Process.Setup.PropertiesFile]
         );
         if (isInterrupted)
         {

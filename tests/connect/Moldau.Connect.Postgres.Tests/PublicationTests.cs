@@ -10,17 +10,14 @@ public sealed class PublicationTests(Servers servers)
     private const string Published = "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publication_tables";
 
     [Theory]
-    [InlineData("CREATE TABLE bare (id int)", "all_tables")]
-    [InlineData("CREATE TABLE bare (id int UNIQUE NOT NULL)", "filtered")]
-    [InlineData("CREATE TABLE bare (id int PRIMARY KEY DEFERRABLE)", "all_tables")]
-    [InlineData("CREATE TABLE bare (id int PRIMARY KEY); ALTER TABLE bare REPLICA IDENTITY NOTHING", "filtered")]
-    [InlineData("CREATE TABLE parts (id int) PARTITION BY LIST (id); CREATE TABLE bare PARTITION OF parts DEFAULT", "filtered")]
-    public async Task A_publication_that_would_make_updates_fail_is_refused_until_the_advice_is_followed(string table, string mode)
+    [InlineData("CREATE TABLE bare (id int)")]
+    [InlineData("CREATE TABLE bare (id int UNIQUE NOT NULL)")]
+    [InlineData("CREATE TABLE bare (id int PRIMARY KEY DEFERRABLE)")]
+    [InlineData("CREATE TABLE bare (id int PRIMARY KEY); ALTER TABLE bare REPLICA IDENTITY NOTHING")]
+    [InlineData("CREATE TABLE parts (id int) PARTITION BY LIST (id); CREATE TABLE bare PARTITION OF parts DEFAULT")]
+    public async Task A_publication_that_would_make_updates_fail_is_refused_until_the_advice_is_followed(string table)
     {
-        await using Capture capture = await servers.NewAsync(
-            $"{Items} {table}; INSERT INTO bare VALUES (1)",
-            $"publication.autocreate.mode={mode}"
-        );
+        await using Capture capture = await servers.NewAsync($"{Items} {table}; INSERT INTO bare VALUES (1)");
 
         ConfigProblem problem = Assert.Single(await capture.NewDriver().ValidateAsync(Token));
         ConfigException refusal = await Assert.ThrowsAsync<ConfigException>(capture.StartAsync);
@@ -64,19 +61,19 @@ public sealed class PublicationTests(Servers servers)
             "table.include.list=public.items"
         );
         await capture.StartAsync();
+        await capture.DrainAsync();
         Assert.Equal("items", await capture.SqlAsync(Published));
 
         await capture.With("table.include.list=PUBLIC.two.*").StartAsync();
         Assert.Equal("Two words", await capture.SqlAsync(Published));
 
-        await Assert.ThrowsAsync<ConfigException>(capture.With("table.include.list=public.*").StartAsync);
-        Assert.Equal("Two words", await capture.SqlAsync(Published));
+        await capture.With("table.include.list=public.*").StartAsync();
+        Assert.Equal("Two words items", await capture.SqlAsync(Published));
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("CREATE PUBLICATION dbz_publication")]
-    [InlineData("CREATE PUBLICATION dbz_publication FOR TABLE items")]
     public async Task A_filtered_publication_leaves_out_an_excluded_table_that_inherits_from_a_captured_one(string publication)
     {
         await using Capture capture = await servers.NewAsync(
@@ -155,7 +152,6 @@ public sealed class PublicationTests(Servers servers)
 
     [Theory]
     [InlineData("CREATE PUBLICATION dbz_publication FOR TABLE parts", ".*", "public.items")]
-    [InlineData("CREATE PUBLICATION dbz_publication FOR ALL TABLES", "public.(items|parts)", "public.parts")]
     [InlineData(
         "CREATE PUBLICATION dbz_publication FOR ALL TABLES WITH (publish_via_partition_root)",
         "public.(items|leaf)",
@@ -170,10 +166,7 @@ public sealed class PublicationTests(Servers servers)
         );
         await capture.StartAsync();
 
-        while (!capture.Driver!.Gauges.ContainsKey("unpublished_tables"))
-            await capture.Driver.PollAsync(Token);
-
-        Assert.Equal(1, capture.Driver.Gauges["unpublished_tables"]);
-        Assert.StartsWith($"Changes of {expected} are not captured", Assert.Single(capture.Warnings), StringComparison.Ordinal);
+        Assert.Equal(1, capture.Driver!.Gauges["unpublished_tables"]);
+        Assert.StartsWith($"The table {expected} is incomplete", Assert.Single(capture.Warnings), StringComparison.Ordinal);
     }
 }

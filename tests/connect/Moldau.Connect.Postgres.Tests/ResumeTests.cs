@@ -123,8 +123,8 @@ public sealed class ResumeTests(Servers servers)
     [Theory]
     [InlineData(true, true, "c2")]
     [InlineData("INITIAL", true, "c2")]
-    [InlineData(true, false, "r1 r2 c2")]
-    [InlineData("INITIAL", false, "r1 r2 c2")]
+    [InlineData(true, false, "c2 r1 r2")]
+    [InlineData("INITIAL", false, "c2 r1 r2")]
     public async Task A_snapshot_of_Debezium_is_repeated_only_if_it_is_unfinished(object mark, bool isFinished, string expected)
     {
         await using Capture capture = await servers.NewAsync(

@@ -90,7 +90,8 @@ public sealed class SlotTests(Servers servers)
         Assert.Contains($"DELETE /connectors/{capture.Name}/offsets", refusal.Message, StringComparison.Ordinal);
 
         await capture.With("offset.mismatch.strategy=trust_slot").StartFromAsync(offset);
-        Assert.Empty(await capture.DrainAsync());
+        Assert.Equal("r1", await capture.SettleBriefAsync());
+        Assert.Contains("cannot be known", capture.CauseOf("public.items"), StringComparison.Ordinal);
         Assert.Contains(capture.Warnings, static warning => warning.StartsWith("Changes may be missing", StringComparison.Ordinal));
         await capture.With("offset.mismatch.strategy").StartAsync();
         await capture.StartFromAsync(null);
@@ -183,6 +184,7 @@ public sealed class SlotTests(Servers servers)
         await using NpgsqlCommand block = new("BEGIN; LOCK pg_catalog.pg_inherits", blocker);
         await block.ExecuteNonQueryAsync(Token);
 
+        time.Advance(TimeSpan.FromMinutes(1));
         Task<RetriableException> failure = Assert.ThrowsAsync<RetriableException>(() => capture.PollAsync(1));
         while (!failure.IsCompleted)
         {
@@ -191,6 +193,25 @@ public sealed class SlotTests(Servers servers)
         }
 
         Assert.Contains("within 30 s", (await failure).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task A_task_that_waits_to_create_its_slot_names_the_transaction()
+    {
+        await using PostgresServer server = await Servers.StartOwnAsync();
+        await using Capture capture = await CreateAsync(server, "shop", Items);
+        await using Testing.SourceTaskDriver driver = capture.NewDriver();
+        Task starting;
+        await using (NpgsqlConnection open = await capture.BeginAsync("INSERT INTO items VALUES (1)"))
+        {
+            starting = driver.StartAsync(Token);
+            while (driver.Wait?.Contains($"server process {Text(open.ProcessID)}:", StringComparison.Ordinal) != true)
+                Assert.False(await capture.SqlAsync("SELECT pg_sleep(0.05)") is null || starting.IsCompleted);
+        }
+
+        await starting;
+        Assert.Null(driver.Wait);
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.Buffers;
 using Moldau.Connect.Configuration;
+using Moldau.Connect.Converters;
 using Moldau.Connect.Transforms;
 using static Moldau.Connect.Postgres.Tests.Capture;
 
@@ -57,6 +59,59 @@ public sealed class TransformationTests
     [InlineData("""{"a": """, null)]
     public void A_payload_is_expanded_without_loss_or_stays_a_string(string payload, string? expected) =>
         Assert.Equal(expected ?? payload, Text(Create("EventRouter", "table.expand.json.payload=true")(Change("c", payload))!.Value));
+
+    [Theory]
+    [InlineData("""{"a": [{"x": 1}, {"x": 2}]}""", true)]
+    [InlineData("""{"a": [{"x": 1}, {"y": 2}]}""", false)]
+    [InlineData("""{"a": [{"x": 1}, {"y": 2}, null]}""", true)]
+    public void Objects_of_an_array_that_differ_are_required_as_in_Debezium(string payload, bool isOptional)
+    {
+        ConnectRecord expanded = Create("EventRouter", "table.expand.json.payload=true")(Change("c", payload))!;
+
+        Assert.Equal(isOptional, expanded.ValueSchema!.Field("a")!.Schema.ValueSchema!.IsOptional);
+        ((Struct)expanded.Value!).Validate();
+    }
+
+    [Theory]
+    [InlineData("", "Struct{id=1,__dbz__physicalTableIdentifier=shop.public.orders_7}")]
+    [InlineData(@"key.field.name=shard key.field.regex=.*_(\d+) key.field.replacement=s$1", "Struct{id=1,shard=s7}")]
+    [InlineData("key.enforce.uniqueness=false", "Struct{id=1}")]
+    public void Shards_share_a_topic_with_its_names_of_schemas(string keys, string key)
+    {
+        Transformation route = Create("ByLogicalTableRouter", $@"topic.regex=(.*)_\d+ topic.replacement=$1 {keys}");
+        Struct id = new(Schema.Struct(("id", Schema.Int32)), [1]);
+        SourceRecord change = Change("c") with { Topic = "shop.public.orders_7", KeySchema = id.Schema, Key = id };
+
+        ConnectRecord routed = route(change)!;
+
+        Assert.Equal(("shop.public.orders", key, key), (routed.Topic, Text(routed.Key), Text(route(change with { Value = null })!.Key)));
+        Assert.Equal(
+            ["shop.public.orders.Key", "shop.public.orders.Envelope", "shop.public.orders.Value"],
+            [routed.KeySchema!.Name, routed.ValueSchema!.Name, After((SourceRecord)routed).Schema.Name]
+        );
+        Assert.Equal(Text(change.Value), Text(routed.Value));
+        Assert.Equal("other", route(change with { Topic = "other" })!.Topic);
+    }
+
+    [Fact]
+    public async Task Bytes_pass_the_binary_converter_and_other_values_need_its_delegate()
+    {
+        Dictionary<string, string> keys = new()
+        {
+            ["delegate.converter.type"] = "JsonConverter",
+            ["delegate.converter.type.schemas.enable"] = "false",
+        };
+        using Converter both = Plugins.CreateConverter("io.debezium.converters.BinaryDataConverter", keys, ConverterRoles.Value);
+        using Converter alone = Plugins.CreateConverter("BinaryDataConverter", new Dictionary<string, string>(), ConverterRoles.Value);
+        ArrayBufferWriter<byte> bytes = new();
+
+        await both.FromConnectDataAsync("t", Schema.Bytes, "raw "u8.ToArray(), bytes, Token);
+        await both.FromConnectDataAsync("t", Schema.String, "text", bytes, Token);
+
+        Assert.False(await alone.FromConnectDataAsync("t", null, null, bytes, Token));
+        Assert.Equal("raw \"text\""u8.ToArray(), bytes.WrittenSpan.ToArray());
+        await Assert.ThrowsAsync<DataException>(async () => await alone.FromConnectDataAsync("t", Schema.String, "text", bytes, Token));
+    }
 
     [Fact]
     public void Columns_of_an_outbox_choose_partition_and_topic()

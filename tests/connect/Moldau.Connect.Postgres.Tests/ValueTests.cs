@@ -1,5 +1,4 @@
 using System.Text;
-using Moldau.Connect.Configuration;
 using static Moldau.Connect.Postgres.Tests.Capture;
 
 namespace Moldau.Connect.Postgres.Tests;
@@ -8,38 +7,13 @@ namespace Moldau.Connect.Postgres.Tests;
 public sealed class ValueTests(Servers servers)
 {
     [Theory]
-    [InlineData("", "value.converter=org.apache.kafka.connect.json.JsonConverter with value.converter.replace.null.with.default=false")]
-    [InlineData("value.converter=JsonConverter", "set value.converter.replace.null.with.default=false.")]
-    [InlineData("value.converter=AvroConverter", "set value.converter.ignore.default.for.nullables=true.")]
-    [InlineData("value.converter=JsonConverter value.converter.replace.null.with.default=FALSE", null)]
-    [InlineData(
-        "value.converter=StringConverter transforms=u transforms.u.type=ExtractNewRecordState transforms.u.delete.handling.mode=rewrite",
-        "set transforms.u.replace.null.with.default=false."
-    )]
-    public async Task Columns_whose_NULL_becomes_their_default_are_named_at_the_start(string settings, string? remedy)
+    [InlineData("", "t")]
+    [InlineData("skipped.operations=t", "")]
+    [InlineData("truncate.handling.mode=skip", "")]
+    public async Task A_truncation_has_its_record_unless_it_is_skipped(string setting, string expected)
     {
         await using Capture capture = await servers.NewAsync(
-            "CREATE TABLE items (id serial PRIMARY KEY, seen timestamp DEFAULT now(), n int NOT NULL DEFAULT 1, note text)",
-            settings.Split(' ')
-        );
-
-        IReadOnlyList<ConfigProblem> problems = await capture.NewDriver().ValidateAsync(Token);
-        await capture.StartAsync();
-
-        Assert.Equal(remedy is null ? 0 : 1, capture.Warnings.Count);
-        Assert.Equal(capture.Warnings, problems.Select(static problem => problem.ToString()));
-        Assert.All(capture.Warnings, warning => Assert.Matches($"a NULL in public.items.seen may .*{remedy}", warning));
-    }
-
-    [Theory]
-    [InlineData("", 1)]
-    [InlineData("skipped.operations=t", 0)]
-    [InlineData("truncate.handling.mode=skip", 0)]
-    public async Task A_truncation_that_is_skipped_by_default_is_logged(string setting, int count)
-    {
-        await using Capture capture = await servers.NewAsync(
-            "CREATE TABLE items (id int PRIMARY KEY); CREATE TABLE other (id int PRIMARY KEY); "
-                + "CREATE PUBLICATION dbz_publication FOR ALL TABLES",
+            "CREATE TABLE items (id int PRIMARY KEY); CREATE TABLE other (id int PRIMARY KEY)",
             "table.include.list=public.items",
             setting
         );
@@ -47,10 +21,88 @@ public sealed class ValueTests(Servers servers)
         await capture.DrainAsync();
         await capture.SqlAsync("TRUNCATE other", "TRUNCATE other, items");
 
-        Assert.Empty(await capture.DrainAsync());
-        Assert.Equal(count, capture.Warnings.Count);
-        Assert.All(capture.Warnings, static warning =>
-            Assert.StartsWith("Skipped a TRUNCATE of public.items, so", warning, StringComparison.Ordinal)
+        Assert.Equal(expected, await capture.SettleBriefAsync());
+        Assert.Empty(capture.Warnings);
+    }
+
+    [Theory]
+    [InlineData("", "Struct{id=1,p=(1,x),l=1/2,m=[1.50],x=[<a/>]}")]
+    [InlineData("include.unknown.datatypes=false", "Struct{id=1}")]
+    public async Task A_column_of_an_unknown_type_arrives_as_its_text(string setting, string expected)
+    {
+        await using Capture capture = await servers.NewAsync(
+            """
+            CREATE TYPE pair AS (a int, b text); CREATE TABLE items (id int PRIMARY KEY, p pair, l pg_lsn, m money[], x xml[]);
+            INSERT INTO items VALUES (1, (1, 'x'), '1/2', '{1.5}', '{<a/>}')
+            """,
+            setting
+        );
+        await capture.StartAsync();
+        await capture.SqlAsync("UPDATE items SET id = 1");
+
+        Assert.Equal([expected, expected], (await capture.DrainAsync()).Select(static record => Text(After(record))));
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE items RENAME id TO number")]
+    [InlineData("ALTER TABLE items RENAME id TO number; ALTER TABLE items DROP a; ALTER TABLE items RENAME b TO c")]
+    [InlineData("DROP TABLE items")]
+    public async Task With_a_full_identity_changes_keep_the_key_of_their_time(string ddl)
+    {
+        await using Capture capture = await servers.NewAsync(
+            "CREATE TABLE items (a int, id int PRIMARY KEY, b int); ALTER TABLE items REPLICA IDENTITY FULL"
+        );
+        await capture.StartAsync();
+        await capture.DrainAsync();
+        await capture.StopAsync();
+        await capture.SqlAsync("INSERT INTO items VALUES (1, 2, 3); DELETE FROM items", ddl);
+
+        await capture.StartAsync();
+
+        Assert.Equal(Enumerable.Repeat("Struct{id=2}", 3), (await capture.DrainAsync()).Select(static record => Text(record.Key)));
+    }
+
+    [Theory]
+    [InlineData("reselector.")]
+    [InlineData("post.processors.reselector.")]
+    public async Task The_post_processor_reads_unchanged_large_values(string prefix)
+    {
+        await using Capture capture = await servers.NewAsync(
+            """
+            CREATE TABLE items (id int PRIMARY KEY, a text, b text, none text); ALTER TABLE items ALTER a SET STORAGE EXTERNAL, ALTER b SET STORAGE EXTERNAL;
+            INSERT INTO items SELECT i, repeat('a', 3000), repeat('b', 3000) FROM generate_series(1, 2) i
+            """,
+            "snapshot.mode=no_data",
+            "post.processors=reselector",
+            $"{prefix}type=io.debezium.processors.reselect.ReselectColumnsPostProcessor",
+            $"{prefix}reselect.columns.exclude.list=public.items:b"
+        );
+        await capture.StartAsync();
+        await capture.SqlAsync("UPDATE items SET id = id; DELETE FROM items WHERE id = 2");
+
+        List<SourceRecord> records = await capture.DrainAsync();
+
+        Assert.Equal($"Struct{{id=1,a={new string('a', 3000)},b=__debezium_unavailable_value}}", Text(After(records[0])));
+        Assert.Equal("__debezium_unavailable_value", After(records[1]).Get("a"));
+        Assert.DoesNotContain(PostgresKeys.All.Validate(capture.Config), problem =>
+            problem.Key.StartsWith(prefix, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_plain_numeric_propagates_the_length_0_and_no_scale()
+    {
+        await using Capture capture = await servers.NewAsync(
+            "CREATE TABLE items (id int PRIMARY KEY, n numeric); INSERT INTO items VALUES (1)",
+            "column.propagate.source.type=.*"
+        );
+        await capture.StartAsync();
+
+        Schema schema = After((await capture.PollAsync(1))[0]).Schema.Field("n")!.Schema;
+
+        Assert.Equal(
+            ("0", null),
+            (schema.Parameter("__debezium.source.column.length"), schema.Parameter("__debezium.source.column.scale"))
         );
     }
 
@@ -88,28 +140,38 @@ public sealed class ValueTests(Servers servers)
             """
         );
         await capture.StartAsync();
-        await capture.SqlAsync("UPDATE items SET id = 1", "ALTER TABLE items REPLICA IDENTITY FULL", "UPDATE items SET id = 2");
+        await capture.SqlAsync("UPDATE items SET id = 1");
+        List<SourceRecord> records = await capture.SettleAsync();
+        Assert.Contains("numbers is null", capture.CauseOf("public.items"), StringComparison.Ordinal);
 
-        List<SourceRecord> records = await capture.DrainAsync();
+        await capture.SqlAsync("ALTER TABLE items REPLICA IDENTITY FULL", "UPDATE items SET id = 2");
+        records.AddRange(await capture.DrainAsync());
 
         Assert.Equal("Struct{id=1,texts=[__debezium_unavailable_value]}", Text(After(records[1])));
         Assert.Equal(After(records[0]).Values[1..].ToArray(), After(records[^1]).Values[1..].ToArray());
-        Assert.Equal(2, capture.Warnings.Count(static warning => warning.Contains("REPLICA IDENTITY to FULL", StringComparison.Ordinal)));
+        Assert.Contains(capture.Warnings, static warning => warning.Contains("items.texts has a placeholder", StringComparison.Ordinal));
+        // The other column has no room for a placeholder, so the table is read again now that the identity is full.
+        Assert.Equal(After(records[^1]).Values.ToArray(), After(Assert.Single(await capture.SettleAsync())).Values.ToArray());
+        Assert.Equal(["public.items Streaming"], capture.States);
     }
 
     [Fact]
-    public async Task A_value_that_its_field_cannot_hold_is_null_with_a_warning_or_fails_the_task()
+    public async Task A_value_that_its_field_cannot_hold_makes_the_table_incomplete_until_the_mode_is_changed()
     {
         await using Capture capture = await servers.NewAsync(
             "CREATE TABLE items (id int PRIMARY KEY, price numeric(5, 2) NOT NULL); INSERT INTO items VALUES (1, 'NaN')"
         );
         await capture.StartAsync();
 
-        Struct row = After((await capture.PollAsync(1))[0]);
+        Struct row = After((await capture.SettleAsync())[0]);
 
         Assert.Equal((null, true), (row.Get("price"), row.Schema.Field("price")!.Schema.IsOptional));
-        Assert.Contains("public.items.price has a value", Assert.Single(capture.Warnings), StringComparison.Ordinal);
-        await capture.With("event.converting.failure.handling.mode=fail").StartAsync();
+        await capture.StartAsync();
+        Assert.Matches("The column price .*Set decimal.handling.mode=string", capture.CauseOf("public.items"));
+        await capture.With("decimal.handling.mode=string").StartAsync();
+        Assert.Equal("NAN", After(Assert.Single(await capture.SettleAsync())).Get("price"));
+        Assert.Equal(["public.items Streaming"], capture.States);
+        await capture.With("decimal.handling.mode", "event.converting.failure.handling.mode=fail").StartFromAsync(null);
         await Assert.ThrowsAsync<ConnectException>(() => capture.PollAsync(1));
     }
 
@@ -121,10 +183,10 @@ public sealed class ValueTests(Servers servers)
         );
         await capture.StartAsync();
 
-        Struct row = After((await capture.PollAsync(1))[0]);
+        Struct row = After((await capture.SettleAsync())[0]);
 
         row.Validate();
-        Assert.Contains("public.items.m has a value", Assert.Single(capture.Warnings), StringComparison.Ordinal);
+        Assert.Contains("The column m has a value", capture.CauseOf("public.items"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -139,8 +201,8 @@ public sealed class ValueTests(Servers servers)
         await capture.StartAsync();
         await capture.SqlAsync("INSERT INTO items VALUES (1, 1)", "DELETE FROM items");
 
-        Assert.Equal("c1 d0 -0", await capture.DrainBriefAsync());
-        Assert.Contains($"public.items.{column} is in the key", Assert.Single(capture.Warnings), StringComparison.Ordinal);
+        Assert.Equal("c1 d0 -0", await capture.SettleBriefAsync());
+        Assert.Contains($"{column} is in the key", capture.CauseOf("public.items"), StringComparison.Ordinal);
     }
 
     [Fact]

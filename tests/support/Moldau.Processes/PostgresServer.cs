@@ -26,8 +26,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         string program = postgres.Path ?? throw PeerLocator.Skip(postgres.Absence);
         var server = new PostgresServer(Path.GetDirectoryName(program)!);
-        if (!OperatingSystem.IsWindows() && Environment.IsPrivilegedProcess)
-            (await ChildProcess.RunAsync("chown", ["nobody", server._folder])).Succeeded();
+        await server.OwnFolderAsync();
         await server.RunAsync("initdb", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync");
         await File.AppendAllLinesAsync(
             Path.Combine(server.Data, "postgresql.conf"),
@@ -36,6 +35,32 @@ public sealed class PostgresServer : IAsyncDisposable
         await server.StartAsync();
         return server;
     }
+
+    /// <summary>Creates and starts a standby of this server, with a physical slot and what PostgreSQL needs to copy logical ones.</summary>
+    public async Task<PostgresServer> StartStandbyAsync()
+    {
+        var standby = new PostgresServer(_programs);
+        await standby.OwnFolderAsync();
+        string primary = $"--dbname=host=127.0.0.1 port={_port} user=postgres dbname=postgres";
+        await standby.RunAsync(
+            "pg_basebackup",
+            primary,
+            "--write-recovery-conf",
+            "--create-slot",
+            "--slot=standby",
+            "--checkpoint=fast",
+            "--no-sync"
+        );
+        await File.AppendAllLinesAsync(
+            Path.Combine(standby.Data, "postgresql.conf"),
+            [$"port = {standby._port}", "hot_standby_feedback = on"]
+        );
+        await standby.StartAsync();
+        return standby;
+    }
+
+    /// <summary>Makes a standby the primary.</summary>
+    public Task PromoteAsync() => RunAsync("pg_ctl", "promote", "--wait");
 
     /// <summary>Returns Npgsql's connection string for a database.</summary>
     public string ConnectionTo(string database) =>
@@ -71,7 +96,7 @@ public sealed class PostgresServer : IAsyncDisposable
         await StopAsync();
         await File.WriteAllTextAsync(Path.Combine(Data, "standby.signal"), "");
         await StartAsync();
-        await RunAsync("pg_ctl", "promote", "--wait");
+        await PromoteAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -79,6 +104,12 @@ public sealed class PostgresServer : IAsyncDisposable
         if (_isRunning)
             await CrashAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task OwnFolderAsync()
+    {
+        if (!OperatingSystem.IsWindows() && Environment.IsPrivilegedProcess)
+            (await ChildProcess.RunAsync("chown", ["nobody", _folder])).Succeeded();
     }
 
     private void EndWithOwner(object? sender, EventArgs arguments) => CrashAsync().GetAwaiter().GetResult();

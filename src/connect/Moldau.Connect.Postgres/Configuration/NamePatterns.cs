@@ -6,22 +6,32 @@ namespace Moldau.Connect.Postgres;
 /// <summary>Represents Debezium's lists of regular expressions. Each must match a whole name, in any letter case.</summary>
 internal sealed partial class NamePatterns
 {
-    private readonly string key;
     private readonly (string Text, JavaRegex Regex)[] patterns;
 
     /// <exception cref="ConfigException">An expression is invalid.</exception>
     public NamePatterns(string key, string? list)
     {
-        this.key = key;
+        Key = key;
         patterns = [.. Comma().Split(list ?? "").Select(static part => part.Trim()).Where(static part => part.Length > 0).Select(Compile)];
     }
 
+    public string Key { get; }
+
     public bool IsEmpty => patterns.Length == 0;
+
+    /// <summary>Gets the expressions that are plain names, apart from their dots.</summary>
+    public IEnumerable<string> Literals =>
+        patterns
+            .Select(static pattern => pattern.Text.Replace(@"\.", ".", StringComparison.Ordinal))
+            .Where(static text => !text.AsSpan().ContainsAny(@"\[](){}*+?|^$"));
 
     /// <summary>Returns the place of the first expression that matches, or -1.</summary>
     public int IndexOf(string name) => Array.FindIndex(patterns, pattern => IsMatch(pattern.Regex, name));
 
     public bool Matches(string name) => IndexOf(name) >= 0;
+
+    /// <summary>Returns whether a column matches under one of the names of its table.</summary>
+    public bool MatchesColumn(IEnumerable<string> tables, string column) => !IsEmpty && tables.Any(table => Matches($"{table}.{column}"));
 
     /// <summary>Returns a warning for each expression that matches none of the names.</summary>
     /// <param name="kind">What the names are, as in <c>captured table</c>.</param>
@@ -30,7 +40,7 @@ internal sealed partial class NamePatterns
         patterns
             .Where(pattern => !names.Any(name => IsMatch(pattern.Regex, name)))
             .Select(pattern => new ConfigProblem(
-                key,
+                Key,
                 $"'{pattern.Text}' matches no {kind}. It must match the whole of {form}.",
                 IsWarning: true
             ));
@@ -47,7 +57,7 @@ internal sealed partial class NamePatterns
         }
         catch (RegexMatchTimeoutException)
         {
-            throw new ConfigException(key, $"an expression takes too long to match '{name}'. Simplify it");
+            throw new ConfigException(Key, $"an expression takes too long to match '{name}'. Simplify it");
         }
     }
 
@@ -59,7 +69,7 @@ internal sealed partial class NamePatterns
         }
         catch (FormatException invalid)
         {
-            throw new ConfigException(key, $"'{text}' is not a regular expression: {invalid.Message}. For any name, write .*");
+            throw new ConfigException(Key, $"'{text}' is not a regular expression: {invalid.Message}. For any name, write .*");
         }
     }
 }
@@ -83,4 +93,7 @@ internal sealed record NameFilter(NamePatterns Included, NamePatterns Excluded)
     }
 
     public bool Admits(string name) => Included.IsEmpty ? !Excluded.Matches(name) : Included.Matches(name);
+
+    public bool AdmitsColumn(IReadOnlyList<string> tables, string column) =>
+        Included.IsEmpty ? !Excluded.MatchesColumn(tables, column) : Included.MatchesColumn(tables, column);
 }

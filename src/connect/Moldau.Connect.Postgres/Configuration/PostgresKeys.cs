@@ -10,6 +10,7 @@ internal static class PostgresKeys
             .Include(Connection)
             .Include(Replication)
             .Include(Selection)
+            .Include(Snapshots)
             .Include(Values)
             .Include(Events)
             .Include(Removed)
@@ -30,8 +31,8 @@ internal static class PostgresKeys
                 "As libpq's sslmode."
             )
             .Define("database.sslrootcert", ConfigType.String, null, "A PEM file with the CA of the server's certificate.")
-            .Define("database.sslcert", ConfigType.String, null, "A PEM or PKCS #12 file with the client's certificate.")
-            .Define("database.sslkey", ConfigType.String, null, "A PEM file with the client's key.")
+            .Define("database.sslcert", ConfigType.String, null, "A file with the client's certificate: PEM, DER or PKCS #12.")
+            .Define("database.sslkey", ConfigType.String, null, "A file with the client's key: PEM, DER, or PKCS #12 with the certificate.")
             .Define("database.sslpassword", ConfigType.Password, null, "The password of that key.")
             .Define("database.tcpKeepAlive", ConfigType.Boolean, "true", "Whether idle connections send TCP keep-alive probes.")
             .Define("database.initial.statements", ConfigType.String, null, "SQL that runs on each connection except that of the stream.")
@@ -67,20 +68,18 @@ internal static class PostgresKeys
                 "publication.autocreate.mode",
                 "all_tables",
                 ["all_tables", "filtered", "no_tables", "disabled"],
-                "How a missing publication is created. With filtered, each start also adapts it to the captured tables."
+                "How a missing publication is created. With filtered, the connector also adds the captured tables to it."
             )
-            .Define("publish.via.partition.root", ConfigType.Boolean, "false", "Whether a new publication sends partitions as their root.")
+            .Define(
+                "publish.via.partition.root",
+                ConfigType.Boolean,
+                "false",
+                "Whether changes of partitions go to the topic of their root."
+            )
             .Define("replica.identity.autoset.values", ConfigType.String, null, "Replica identities to set, as in public\\..*:FULL.");
 
     private static ConfigDef Selection =>
         new ConfigDef()
-            .Choose(
-                "snapshot.mode",
-                "initial",
-                ["initial", "initial_only", "no_data", "always", "when_needed", "never", "exported"],
-                "When the rows of the tables are read. never is the old name of no_data, and exported that of initial."
-            )
-            .Define("snapshot.include.collection.list", ConfigType.String, null, $"{Patterns} the captured tables that the snapshot reads.")
             .Define("schema.include.list", ConfigType.String, null, $"{Patterns} the schemas to capture.")
             .Define("schema.exclude.list", ConfigType.String, null, $"{Patterns} the schemas to leave out.")
             .Define("table.include.list", ConfigType.String, null, $"{Patterns} the tables to capture, as SCHEMA.TABLE.")
@@ -91,9 +90,9 @@ internal static class PostgresKeys
             .Define("message.prefix.include.list", ConfigType.String, null, $"{Patterns} the prefixes of logical messages to capture.")
             .Define("message.prefix.exclude.list", ConfigType.String, null, $"{Patterns} the prefixes of logical messages to leave out.")
             .Define(
-                new("skipped.operations", ConfigType.List, "The operations to leave out.")
+                new("skipped.operations", ConfigType.List, "The operations to leave out. Debezium's default is t.")
                 {
-                    Default = "t",
+                    Default = "none",
                     Choices = ["c", "u", "d", "t", "r", "none"],
                 }
             )
@@ -103,6 +102,37 @@ internal static class PostgresKeys
                 "false",
                 "Whether updates that change no captured column are left out."
             );
+
+    private static ConfigDef Snapshots =>
+        new ConfigDef()
+            .Choose(
+                "snapshot.mode",
+                "initial",
+                ["initial", "initial_only", "no_data", "always", "when_needed", "never", "exported"],
+                "When the rows of the tables are read. never is the old name of no_data, and exported that of initial."
+            )
+            .Define("snapshot.include.collection.list", ConfigType.String, null, $"{Patterns} the tables that are read without a request.")
+            .Define(SnapshotSettings.OverridesKey, ConfigType.List, "", "The tables whose query is in this key followed by .SCHEMA.TABLE.")
+            .Open(SnapshotSettings.OverridesKey + ".")
+            .Define("incremental.snapshot.chunk.size", ConfigType.Int, "1024", "The number of rows in a chunk.", ConfigDef.Between(1))
+            .Define("read.only", ConfigType.Boolean, "false", "With either value, incremental snapshots write nothing to the database.")
+            .Define(
+                new("signal.enabled.channels", ConfigType.List, "Where signals come from.")
+                {
+                    Default = "source",
+                    Choices = ["source", "kafka"],
+                }
+            )
+            .Define("signal.data.collection", ConfigType.String, null, "The table whose inserts are signals, as SCHEMA.TABLE.")
+            .Define("signal.kafka.topic", ConfigType.String, null, "The topic of signals. The default is the prefix with -signal.")
+            .Define("signal.kafka.bootstrap.servers", ConfigType.String, null, "The brokers of that topic.")
+            .Define(
+                "signal.kafka.groupId",
+                ConfigType.String,
+                "kafka-signal",
+                "The group at whose offsets a new connector begins to read it."
+            )
+            .Open(SignalSettings.ClientPrefix);
 
     private static ConfigDef Values =>
         new ConfigDef()
@@ -125,8 +155,8 @@ internal static class PostgresKeys
             .Define(
                 "include.unknown.datatypes",
                 ConfigType.Boolean,
-                "false",
-                "Whether columns of other types are sent, as the bytes of their text."
+                null,
+                "If it is not set, a column of another type is its text. As in Debezium, true gives bytes and false leaves it out."
             )
             .Define(
                 "unavailable.value.placeholder",
@@ -136,12 +166,15 @@ internal static class PostgresKeys
             )
             .Choose(
                 "event.converting.failure.handling.mode",
-                "warn",
+                null,
                 ["warn", "skip", "fail"],
-                "Whether a value that its field cannot hold fails the task."
+                "What follows a value that its field cannot hold. If it is not set, the table is incomplete. Debezium's default is warn."
             )
             .Define("column.propagate.source.type", ConfigType.String, null, $"{Patterns} the columns whose schemas name their SQL type.")
             .Define("datatype.propagate.source.type", ConfigType.String, null, "The same, for names such as SCHEMA.TABLE.TYPE.")
+            .Define(ReselectSettings.ListKey, ConfigType.List, "", "The alias of the post-processor that reads unchanged TOAST values.")
+            .Open(ReselectSettings.ListKey + ".")
+            .OpenAliases(ReselectSettings.ListKey)
             .Open("column.mask.")
             .Open("column.truncate.");
 
@@ -186,15 +219,7 @@ internal static class PostgresKeys
     private static ConfigDef Refused =>
         new ConfigDef()
             .Refuse("converters", null, "Custom converters are Java classes. Use the modes for types, or a transformation.")
-            .Refuse("post.processors", null, "Post processors are Java classes. For unchanged TOAST values, set REPLICA IDENTITY FULL.")
-            .Refuse("signal.data.collection", null, "There are no signals or incremental snapshots. Add a table with a second connector.")
-            .Refuse("signal.enabled.channels", "source", "There are no signals or incremental snapshots.")
             .Refuse("notification.enabled.channels", "log", "The progress of a snapshot is in the log and in the task's status.")
-            .Refuse(
-                "snapshot.select.statement.overrides",
-                null,
-                "Use snapshot.include.collection.list, or a transformation that drops rows."
-            )
             .Refuse("snapshot.query.mode", "select_all", "Custom queries are Java classes.")
             .Refuse("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy", "Rename topics with RegexRouter.")
             .Refuse("sourceinfo.struct.maker", "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker", "Use a transformation.")
@@ -227,9 +252,11 @@ internal static class PostgresKeys
                 ["snapshot.isolation.mode", "snapshot.locking.mode", "snapshot.lock.timeout.ms", "snapshot.tables.order.by.row.count"]
             )
             .Ignore(
-                "There are no signals or incremental snapshots.",
-                ["incremental.snapshot.chunk.size", "incremental.snapshot.watermarking.strategy", "signal.poll.interval.ms", "read.only"]
+                "The watermarks are those of a transaction's snapshot, and are not written.",
+                "incremental.snapshot.watermarking.strategy"
             )
+            .Ignore("Each chunk is read with the columns of its time.", "incremental.snapshot.allow.schema.changes")
+            .Ignore("The topic of signals is read each second.", "signal.poll.interval.ms", "signal.kafka.poll.timeout.ms")
             .Ignore(
                 "The worker retries a task with back-off until the cause has passed.",
                 ["slot.max.retries", "slot.retry.delay.ms", "retriable.restart.connector.wait.ms", "errors.max.retries"]

@@ -1,38 +1,72 @@
-using System.Text;
-
 namespace Moldau.Connect.Postgres;
 
-/// <summary>Represents a connector's configuration, with old keys resolved. A present key wins over the one that it has replaced.</summary>
+/// <summary>Represents one column in <c>message.key.columns</c>.</summary>
+internal sealed record KeyRule(NamePatterns Table, NamePatterns Column);
+
+/// <summary>
+/// Represents a connector's configuration, parsed once. Old keys are resolved: a present key wins over the one that it has replaced.
+/// </summary>
 internal sealed class Settings
 {
+    private static readonly TimeSpan TickMax = TimeSpan.FromSeconds(1);
+
+    private readonly string delimiter;
+    private readonly bool ignoresBuiltIn;
+
     /// <exception cref="ConfigException">Keys contradict each other, or a value is invalid.</exception>
     public Settings(ConnectConfig config)
     {
-        Config = config;
-        Prefix = Text("topic.prefix") ?? Text("database.server.name") ?? throw new ConfigException("topic.prefix", "needs a value");
-        if (Names.Topic(Prefix) != Prefix)
-            throw new ConfigException("topic.prefix", "may have only letters, digits, hyphens, dots and underscores");
+        Prefix = ReadPrefix(config);
         Partition = new Dictionary<string, object?> { ["server"] = Prefix };
-        (Schemas, Tables) = (NameFilter.Read(config, "schema"), NameFilter.Read(config, "table"));
-        (Columns, MessagePrefixes) = (NameFilter.Read(config, "column"), NameFilter.Read(config, "message.prefix"));
-        SnapshotTables = new("snapshot.include.collection.list", Text("snapshot.include.collection.list"));
-        Keys = [.. Split("message.key.columns", ';').SelectMany(ParseKeyColumns)];
-        Identities = [.. Split("replica.identity.autoset.values", ',').Select(ParseIdentity)];
+        delimiter = config.GetString("topic.delimiter");
+        ignoresBuiltIn = config.GetBoolean("table.ignore.builtin");
+        Connection = new(config);
+        Slot = new(config);
+        Publication = new(config);
+        Snapshot = new(config);
+        Signals = new(config, Prefix);
+        Values = new(config);
+        Reselect = ReselectSettings.Read(config);
+        Schemas = NameFilter.Read(config, "schema");
+        Tables = NameFilter.Read(config, "table");
+        Columns = NameFilter.Read(config, "column");
+        MessagePrefixes = NameFilter.Read(config, "message.prefix");
         Rules = new(config);
-        Placeholder = ParsePlaceholder(Renamed("unavailable.value.placeholder", "toasted.value.placeholder"));
-        HashSet<string> skipped = [.. config.GetList("skipped.operations")];
-        if (Text("truncate.handling.mode") == "skip")
-            skipped.Add("t");
-        else if (Text("truncate.handling.mode") == "include" && !config.IsSet("skipped.operations"))
-            skipped.Remove("t");
-        Skipped = skipped;
+        Keys = [.. config.Split("message.key.columns", ';').SelectMany(ParseKeyColumns)];
+        Skipped = ReadSkipped(config);
+        SkipsUnchanged = config.GetBoolean("skip.messages.without.change");
+        HasTombstones = config.GetBoolean("tombstones.on.delete");
+        HasContextHeaders = config.GetBoolean("extended.headers.enabled");
+        BatchRecords = config.GetInt("max.batch.size");
+        HeartbeatInterval = TimeSpan.FromMilliseconds(config.GetInt("heartbeat.interval.ms"));
+        HeartbeatQuery = config.Text("heartbeat.action.query");
+        HeartbeatTopic = config.Text("topic.heartbeat.name")
+            ?? Topic(config.Renamed("topic.heartbeat.prefix", "heartbeat.topics.prefix"), Prefix);
+        TransactionTopic = config.GetBoolean("provide.transaction.metadata") ? ReadTransactionTopic(config) : null;
+        TimeSpan[] intervals = [TickMax, TimeSpan.FromMilliseconds(config.GetInt("status.update.interval.ms")), HeartbeatInterval];
+        Tick = intervals.Where(static interval => interval > TimeSpan.Zero).Min();
+        // Only 1.x accepts a configuration without topic.prefix, and its default was avro.
+        SchemaNames = config.Mode("schema.name.adjustment.mode", config.Text("topic.prefix") is null ? NameMode.Avro : NameMode.None);
+        FieldNames = config.Mode("field.name.adjustment.mode", config.GetBoolean("sanitize.field.names") ? NameMode.Avro : NameMode.None);
     }
-
-    public ConnectConfig Config { get; }
 
     public string Prefix { get; }
 
     public IReadOnlyDictionary<string, object?> Partition { get; }
+
+    public ConnectionSettings Connection { get; }
+
+    public SlotSettings Slot { get; }
+
+    public PublicationSettings Publication { get; }
+
+    public SnapshotSettings Snapshot { get; }
+
+    public SignalSettings Signals { get; }
+
+    public ValueSettings Values { get; }
+
+    public ReselectSettings? Reselect { get; }
 
     public NameFilter Schemas { get; }
 
@@ -42,146 +76,99 @@ internal sealed class Settings
 
     public NameFilter MessagePrefixes { get; }
 
-    public NamePatterns SnapshotTables { get; }
-
     public ColumnRuleSet Rules { get; }
 
-    /// <summary>Gets an entry for each column in <c>message.key.columns</c>.</summary>
-    public IReadOnlyList<(NamePatterns Table, NamePatterns Column)> Keys { get; }
+    public IReadOnlyList<KeyRule> Keys { get; }
 
-    /// <summary>
-    /// Gets the replica identities to set: <c>DEFAULT</c>, <c>FULL</c>, <c>NOTHING</c>, or <c>INDEX</c> with the name of one.
-    /// </summary>
-    public IReadOnlyList<(NamePatterns Table, string Kind, string? Index)> Identities { get; }
+    public Operations Skipped { get; }
 
-    /// <summary>Gets the letters of the operations that are left out.</summary>
-    public IReadOnlySet<string> Skipped { get; }
+    public bool SkipsUnchanged { get; }
 
-    /// <summary>Gets whether the configuration explicitly sets how truncations are handled.</summary>
-    public bool DecidesTruncations => Config.IsSet("skipped.operations") || Text("truncate.handling.mode") is not null;
+    public bool HasTombstones { get; }
 
-    public byte[] Placeholder { get; }
+    public bool HasContextHeaders { get; }
 
-    public string SlotName => Config.GetString("slot.name");
+    public int BatchRecords { get; }
 
-    // Debezium writes the name into its statements without quotes.
-    public string PublicationName => Config.GetString("publication.name").ToLowerInvariant();
+    public TimeSpan HeartbeatInterval { get; }
 
-    public string SnapshotMode => Config.GetString("snapshot.mode");
+    public string? HeartbeatQuery { get; }
 
-    public bool IsStreaming => SnapshotMode != "initial_only";
+    public string HeartbeatTopic { get; }
 
-    public bool DropsSlotOnStop => Config.GetBoolean("slot.drop.on.stop");
-
-    public bool ConfirmsSlot => Text("lsn.flush.mode") is { } mode ? mode != "manual" : Config.GetBoolean("flush.lsn.source");
-
-    public TimeSpan HeartbeatInterval => TimeSpan.FromMilliseconds(Config.GetInt("heartbeat.interval.ms"));
-
-    public string? HeartbeatQuery => Text("heartbeat.action.query");
+    /// <summary>Gets the topic of transaction metadata; null if there is none.</summary>
+    public string? TransactionTopic { get; }
 
     /// <summary>Gets how long a poll waits for changes before it attends to the slot and to heartbeats.</summary>
-    public TimeSpan Tick =>
-        TimeSpan.FromMilliseconds(
-            new[] { 1000, Config.GetInt("status.update.interval.ms"), Config.GetInt("heartbeat.interval.ms") }
-                .Where(static ms => ms > 0)
-                .Min()
-        );
+    public TimeSpan Tick { get; }
 
-    public string HeartbeatTopic =>
-        Text("topic.heartbeat.name") ?? Topic(Renamed("topic.heartbeat.prefix", "heartbeat.topics.prefix"), Prefix);
+    public NameMode SchemaNames { get; }
 
-    public string TransactionTopic =>
-        !Config.IsSet("topic.transaction") && Text("transaction.topic") is { } old
-            ? old.Replace("${database.server.name}", Prefix, StringComparison.Ordinal)
-            : Topic(Prefix, Config.GetString("topic.transaction"));
+    public NameMode FieldNames { get; }
 
-    // Only 1.x accepts a configuration without topic.prefix, and its default was avro.
-    public string SchemaNameMode => Text("schema.name.adjustment.mode") ?? (Text("topic.prefix") is null ? "avro" : "none");
+    public bool IsStreaming => Snapshot.Mode != SnapshotMode.InitialOnly;
 
-    public string FieldNameMode => Text("field.name.adjustment.mode") ?? (Config.GetBoolean("sanitize.field.names") ? "avro" : "none");
+    /// <summary>Gets the patterns of the columns whose values must not be sent: the masked ones and the excluded ones.</summary>
+    public IEnumerable<NamePatterns> HiddenColumns => Rules.MaskPatterns.Append(Columns.Excluded).Where(static list => !list.IsEmpty);
 
-    /// <summary>Gets what is allowed, but easily does harm.</summary>
-    public IEnumerable<ConfigProblem> Warnings
+    public bool Skips(Operations operation) => (Skipped & operation) != Operations.None;
+
+    public string Topic(params string[] parts) => Names.Topic(string.Join(delimiter, parts));
+
+    /// <summary>Returns whether the filters match a table. As in Debezium, they always match the table of signals.</summary>
+    public bool Captures(string schema, string table)
     {
-        get
-        {
-            if (Text("plugin.name") is not (null or "pgoutput"))
-                yield return new(
-                    "plugin.name",
-                    "pgoutput is used instead, which needs a publication and a slot of its own.",
-                    IsWarning: true
-                );
-            if (!ConfirmsSlot)
-                yield return new(
-                    "lsn.flush.mode",
-                    "the slot is never confirmed, so PostgreSQL keeps all WAL until you advance it.",
-                    IsWarning: true
-                );
-            if (DropsSlotOnStop)
-                yield return new(
-                    "slot.drop.on.stop",
-                    "changes are lost whenever the task is stopped or moves to another worker.",
-                    IsWarning: true
-                );
-        }
+        string name = $"{schema}.{table}";
+        bool isBuiltIn = ignoresBuiltIn && table == "spatial_ref_sys";
+        return Signals.IsSignalTable(name) || (!isBuiltIn && Schemas.Admits(schema) && Tables.Admits(name));
     }
 
-    /// <summary>Returns the value of a key, or null if it has none or an empty one.</summary>
-    public string? Text(string key) => Config.GetStringOrNull(key) is { Length: > 0 } text ? text : null;
+    /// <summary>Returns the key of a table's records: the columns that <c>message.key.columns</c> names, or else its own key.</summary>
+    public IReadOnlyList<string> KeyOf(string table, IEnumerable<string> columns, IReadOnlyList<string> ownKey)
+    {
+        string[] chosen =
+        [
+            .. Keys.Where(rule => rule.Table.Matches(table)).SelectMany(rule => columns.Where(rule.Column.Matches)).Distinct(),
+        ];
+        return chosen.Length > 0 ? chosen : ownKey;
+    }
 
-    public string Topic(params string[] parts) => Names.Topic(string.Join(Config.GetString("topic.delimiter"), parts));
+    private static string ReadPrefix(ConnectConfig config)
+    {
+        const string key = "topic.prefix";
+        string prefix = config.Text(key) ?? config.Text("database.server.name") ?? throw new ConfigException(key, "needs a value");
+        return Names.Topic(prefix) == prefix
+            ? prefix
+            : throw new ConfigException(key, "may have only letters, digits, hyphens, dots and underscores");
+    }
 
-    public bool Captures(string schema, string table) =>
-        (table != "spatial_ref_sys" || !Config.GetBoolean("table.ignore.builtin"))
-        && Schemas.Admits(schema)
-        && Tables.Admits($"{schema}.{table}");
-
-    public bool NeedsSnapshot(bool isFinished, bool hasGap) =>
-        SnapshotMode switch
+    private static Operations ReadSkipped(ConnectConfig config)
+    {
+        Operations skipped = config.Text("truncate.handling.mode") == "skip" ? Operations.Truncate : Operations.None;
+        foreach (string letter in config.GetList("skipped.operations"))
         {
-            "always" => true,
-            "no_data" or "never" => false,
-            "when_needed" => !isFinished || hasGap,
-            _ => !isFinished,
-        };
+            skipped |= letter switch
+            {
+                "c" => Operations.Insert,
+                "u" => Operations.Update,
+                "d" => Operations.Delete,
+                "t" => Operations.Truncate,
+                _ => Operations.None,
+            };
+        }
+        return skipped;
+    }
 
-    /// <summary>Returns the columns that <c>message.key.columns</c> makes the key of a table.</summary>
-    public IEnumerable<string> KeyColumns(string table, IEnumerable<string> columns) =>
-        Keys.Where(entry => entry.Table.Matches(table)).SelectMany(entry => columns.Where(entry.Column.Matches)).Distinct();
-
-    private static IEnumerable<(NamePatterns, NamePatterns)> ParseKeyColumns(string entry)
+    private static IEnumerable<KeyRule> ParseKeyColumns(string entry)
     {
         const string key = "message.key.columns";
         return entry.Split(':', 2) is [var table, var columns]
-            ? columns.Split(',').Select(column => (new NamePatterns(key, table), new NamePatterns(key, column)))
+            ? columns.Split(',').Select(column => new KeyRule(new(key, table), new(key, column)))
             : throw new ConfigException(key, $"'{entry}' must be written as TABLE:COLUMN,COLUMN");
     }
 
-    private static (NamePatterns, string, string?) ParseIdentity(string entry)
-    {
-        const string key = "replica.identity.autoset.values";
-        int colon = entry.LastIndexOf(':');
-        string[] words = entry[(colon + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        string? kind = words.FirstOrDefault()?.ToUpperInvariant();
-        return colon > 0 && (kind, words.Length) is ("DEFAULT" or "FULL" or "NOTHING", 1) or ("INDEX", 2)
-            ? (new(key, entry[..colon]), kind, words.ElementAtOrDefault(1))
-            : throw new ConfigException(key, $"'{entry}' must be a table, a colon, and DEFAULT, FULL, NOTHING or INDEX with a name");
-    }
-
-    private static byte[] ParsePlaceholder(string text)
-    {
-        try
-        {
-            return text.StartsWith("hex:", StringComparison.Ordinal) ? Convert.FromHexString(text.AsSpan(4)) : Encoding.UTF8.GetBytes(text);
-        }
-        catch (FormatException)
-        {
-            throw new ConfigException("unavailable.value.placeholder", "needs pairs of hexadecimal digits after hex:");
-        }
-    }
-
-    private string Renamed(string key, string oldKey) => (Config.IsSet(key) ? null : Text(oldKey)) ?? Config.GetString(key);
-
-    private string[] Split(string key, char separator) =>
-        (Text(key) ?? "").Split(separator, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    private string ReadTransactionTopic(ConnectConfig config) =>
+        !config.IsSet("topic.transaction") && config.Text("transaction.topic") is { } old
+            ? old.Replace("${database.server.name}", Prefix, StringComparison.Ordinal)
+            : Topic(Prefix, config.GetString("topic.transaction"));
 }

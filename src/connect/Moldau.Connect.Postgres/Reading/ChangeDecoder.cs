@@ -5,69 +5,65 @@ namespace Moldau.Connect.Postgres;
 /// The stream starts at a transaction's beginning. Within one transaction, events are ordered by their LSN and their number among the rows
 /// that share it. Only the last record of an event has a position, so a delete is never done without its tombstone.
 /// </remarks>
-internal sealed class ChangeDecoder(Catalog catalog, Settings settings, ITaskContext context, WalIdentity wal, Position from)
+internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position from)
 {
-    private readonly Dictionary<long, CapturedTable?> tables = [];
-    private readonly bool hasTombstones = settings.Config.GetBoolean("tombstones.on.delete");
-    private readonly bool skipsUnchanged = settings.Config.GetBoolean("skip.messages.without.change");
-    private readonly TransactionTally? tally = settings.Config.GetBoolean("provide.transaction.metadata")
-        ? new(settings.TransactionTopic)
-        : null;
+    private readonly Settings settings = parts.Settings;
+    private readonly TableStates states = parts.Watch.States;
+    private readonly RecordBatch batch = parts.Batch;
+    private readonly Dictionary<long, StreamedTable> tables = [];
+    private readonly TransactionTally? tally = parts.Settings.TransactionTopic is { } topic ? new(topic) : null;
 
     private Position? resumeAfter = from.Operation is null ? null : from;
-    private CapturedTable? undescribed;
     private long start = from.Start;
     private long? lastCommit = from.IsInitial ? null : from.Start;
     private long? gaugedAtUs;
 
+    // The relation that the last message has described, or 0. Before the first change of a partition that is sent as its root, it is the
+    // partition.
+    private long described;
+
     // The open transaction, and its latest row.
     private Provenance? transaction;
+    private uint xid;
+    private long commitLsn;
     private long rowLsn;
     private int rowOrdinal;
 
     /// <summary>Gets the position after the records that have been added.</summary>
     public Position Position { get; private set; } = from;
 
-    /// <summary>Decodes a message. If it returns false, nothing has changed: call <see cref="DescribeAsync"/> and try again.</summary>
-    public bool TryDecode(ReadOnlySpan<byte> bytes, long lsn, RecordBatch batch)
+    public bool IsBetweenTransactions => transaction is null;
+
+    /// <summary>Decodes a message. It completes at once, unless it has to ask the database or to wait for a chunk of a snapshot.</summary>
+    public ValueTask DecodeAsync(ReadOnlyMemory<byte> bytes, long lsn, CancellationToken cancellation)
     {
-        MessageReader message = new(bytes);
-        switch (message.Tag())
+        MessageReader message = new(bytes.Span);
+        char kind = message.Tag();
+        switch (kind)
         {
-            case ('I' or 'U' or 'D') and var kind:
-                return tables[message.Id()] is not { } table || TryChange(kind, table, ref message, lsn, batch);
+            case 'I' or 'U' or 'D':
+                return ChangeAsync(kind, tables[message.Id()], bytes, lsn, cancellation);
             case 'T':
-                return TryTruncate(ref message, lsn, batch);
+                return new(TruncateAsync(ReadTruncated(ref message), lsn, cancellation));
             case 'B':
-                Begin(ref message, lsn, batch);
+                Begin(ref message, lsn);
                 break;
             case 'C':
-                Commit(ref message, batch);
+                Commit(ref message);
                 break;
             case 'M':
-                Message(ref message, batch);
+                Message(ref message);
                 break;
             case 'O':
                 transaction = transaction! with { OriginLsn = message.Int64(), Origin = message.Text() };
                 break;
             case 'R':
                 Relation relation = message.Relation();
-                tables[relation.Oid] = settings.Captures(relation.Schema, relation.Name) ? new(relation) : null;
+                tables[relation.Oid] = new(relation);
+                described = relation.Oid;
                 break;
         }
-        return true;
-    }
-
-    public async Task DescribeAsync(CancellationToken cancellation)
-    {
-        CapturedTable table = undescribed!;
-        bool hasNewLabel = table.Layout is not null;
-        if (hasNewLabel)
-            catalog.ForgetTypes();
-        table.Layout = await catalog.DescribeAsync(table.Relation, cancellation);
-        // The label may have been renamed since, so that the catalog does not have it either.
-        if (hasNewLabel)
-            table.Layout.MeetsNewLabel(table.Cells);
+        return default;
     }
 
     /// <summary>Moves the position to an LSN up to which the server has nothing more to send.</summary>
@@ -75,44 +71,56 @@ internal sealed class ChangeDecoder(Catalog catalog, Settings settings, ITaskCon
     {
         if (transaction is not null || lsn <= start)
             return;
+        start = lsn;
         // The position may still name the event of an unfinished transaction that is about to be sent again.
-        Position = Position with { Start = start = lsn, Wal = Position.Operation is null ? wal : Position.Wal };
-        context.SetGauge("milliseconds_behind_source", 0);
+        Position = Position with { Start = start, Wal = Position.Operation is null ? wal : Position.Wal };
+        parts.Context.SetGauge("milliseconds_behind_source", 0);
     }
 
-    private void Begin(ref MessageReader message, long lsn, RecordBatch batch)
+    private void Begin(ref MessageReader message, long lsn)
     {
-        message.Int64(); // The LSN of the commit.
-        (transaction, rowLsn) = (new(message.Time(), message.Id(), lastCommit), 0);
+        commitLsn = message.Int64();
+        Stamp time = message.Time();
+        xid = (uint)message.Id();
+        transaction = new(time, (long)xid, lastCommit);
+        rowLsn = 0;
+        parts.Chunks.NoteTransaction(xid);
         if (tally is null)
             return;
-        (int first, Position position) = (batch.Records.Count, PositionOf("BEGIN", lsn, Position.BeforeEvents));
-        tally.Begin(batch, position with { EventCounts = [] }, transaction.Time);
-        Settle(position, first, batch);
+        int first = batch.Records.Count;
+        Position position = PositionOf("BEGIN", lsn, Position.BeforeEvents);
+        tally.Begin(batch, position with { EventCounts = [] }, time);
+        Settle(position, first);
     }
 
-    private void Commit(ref MessageReader message, RecordBatch batch)
+    private void Commit(ref MessageReader message)
     {
         message.Bytes(9); // Flags, and the LSN of the commit.
-        lastCommit = start = message.Int64();
         Stamp time = transaction!.Time;
-        (Position, transaction) = (new(wal, start) { TimeUs = time.UnixUs }, null);
+        transaction = null;
+        EndAt(message.Int64(), time.UnixUs);
         tally?.End(batch, Position, time);
         if (gaugedAtUs is null || time.UnixUs - gaugedAtUs > 1_000_000)
         {
             gaugedAtUs = time.UnixUs;
-            context.SetGauge("milliseconds_behind_source", Math.Max(0, Stamp.Now(context.Time) - time.UnixUs) / 1000);
+            parts.Context.SetGauge("milliseconds_behind_source", Math.Max(0, Stamp.Now(parts.Context.Time) - time.UnixUs) / 1000);
         }
     }
 
-    private void Message(ref MessageReader message, RecordBatch batch)
+    private void EndAt(long lsn, long timeUs)
     {
-        (bool isTransactional, long lsn, string prefix) = (message.Tag() != 0, message.Int64(), message.Text());
+        start = lsn;
+        lastCommit = lsn;
+        Position = new(wal, lsn) { TimeUs = timeUs, Tables = states.Stored };
+    }
+
+    private void Message(ref MessageReader message)
+    {
+        bool isTransactional = message.Tag() != 0;
+        long lsn = message.Int64();
+        string prefix = message.Text();
         if (!isTransactional)
-        {
-            lastCommit = start = lsn;
-            Position = new(wal, start) { TimeUs = Stamp.Now(context.Time) };
-        }
+            EndAt(lsn, Stamp.Now(parts.Context.Time));
         if (!settings.MessagePrefixes.Admits(prefix))
             return;
         byte[] content = message.Bytes(message.Int32()).ToArray();
@@ -121,121 +129,190 @@ internal sealed class ChangeDecoder(Catalog catalog, Settings settings, ITaskCon
             batch.AddMessage(Position, prefix, content, batch.Source(null, new(new(Position.TimeUs), null, lsn), lsn), null);
             return;
         }
-        (int first, Struct? block) = (batch.Records.Count, tally?.Count("LOGICAL_DECODING_MESSAGE", lsn));
+        int first = batch.Records.Count;
+        Struct? block = tally?.Count("LOGICAL_DECODING_MESSAGE", lsn);
         Position position = PositionOf("MESSAGE", lsn, Position.MessageOrdinal);
         batch.AddMessage(position, prefix, content, batch.Source(null, transaction!, lsn), block);
-        Settle(position, first, batch);
+        Settle(position, first);
     }
 
-    private bool TryTruncate(ref MessageReader message, long lsn, RecordBatch batch)
+    private StreamedTable[] ReadTruncated(ref MessageReader message)
     {
-        var truncated = new CapturedTable?[message.Int32()];
+        var truncated = new StreamedTable[message.Int32()];
         message.Tag(); // CASCADE and RESTART IDENTITY.
         for (int i = 0; i < truncated.Length; i++)
             truncated[i] = tables[message.Id()];
-        if (settings.Skipped.Contains("t"))
+        return truncated;
+    }
+
+    private async Task TruncateAsync(StreamedTable[] truncated, long lsn, CancellationToken cancellation)
+    {
+        described = 0;
+        foreach (StreamedTable table in truncated)
+            await PrepareAsync(table, cancellation);
+        HashSet<string> done = [];
+        foreach (StreamedTable table in truncated)
         {
-            WarnOfSkipped(truncated);
-            return true;
-        }
-        if ((undescribed = Array.Find(truncated, static table => table is { Layout: null })) is not null)
-            return false;
-        foreach (TableLayout? layout in truncated.Select(static table => table?.Layout))
-        {
-            (int first, int ordinal) = (batch.Records.Count, CountRow(lsn));
-            if (layout is null)
+            int ordinal = CountRow(lsn);
+            if (table.Target is not { } target)
                 continue;
-            Struct envelope = batch.Envelope(
-                layout,
-                "t",
-                null,
-                null,
-                batch.Source(layout, transaction!, lsn),
-                tally?.Count(layout.FullName, lsn)
-            );
-            Position position = PositionOf("TRUNCATE", lsn, ordinal);
-            batch.AddChange(layout, position, null, envelope);
-            Settle(position, first, batch);
+            parts.Watch.NoteTruncation(target, table.Relation.Oid);
+            if (settings.Skips(Operations.Truncate) || !done.Add(target.FullName))
+                continue;
+            if (IsWhole(target, truncated))
+                await AddTruncationAsync(table.Layout!, lsn, ordinal, cancellation);
+            else if (!IsDone(lsn, ordinal))
+                states.MarkStale(
+                    target.FullName,
+                    $"Only the partition {table.Relation.FullName} was truncated, for which there is no record."
+                );
         }
-        return true;
     }
 
-    private void WarnOfSkipped(CapturedTable?[] truncated)
+    // The truncation of a root arrives as that of each partition, unless the publication sends the root.
+    private bool IsWhole(Target target, StreamedTable[] truncated)
     {
-        string[] names = [.. truncated.OfType<CapturedTable>().Select(static table => $"{table.Relation.Schema}.{table.Relation.Name}")];
-        if (names.Length > 0 && !settings.DecidesTruncations)
-            context.Logger.TruncateSkipped(Names.List(names));
+        HashSet<long> oids = [.. truncated.Select(static table => table.Relation.Oid)];
+        return oids.Contains(target.Oid)
+            || parts.Watch.Survey.Find(target.Oid)?.Stores.All(store => store.Lineage.Any(level => oids.Contains(level.Oid))) == true;
     }
 
-    private bool TryChange(char kind, CapturedTable table, ref MessageReader message, long lsn, RecordBatch batch)
+    private async Task AddTruncationAsync(TableLayout layout, long lsn, int ordinal, CancellationToken cancellation)
     {
-        undescribed = table;
-        if (table.Layout is not { } layout)
-            return false;
-        object?[]? old = message.Next is 'K' or 'O' ? table.OldCells : null;
-        if (old is not null)
-            message.Row(layout, old, null);
+        int first = batch.Records.Count;
+        Struct source = batch.Source(layout, transaction!, lsn);
+        Struct envelope = batch.Envelope(layout, "t", null, null, source, tally?.Count(layout.FullName, lsn));
+        SourceRecord record = batch.Change(layout, null, null, envelope);
+        string? obstacle = await parts.Context.WhyUndeliverableAsync(record, cancellation);
+        bool isOutbox = layout.Columns.Any(column => settings.Snapshot.OutboxColumns.Contains(column.Name));
+        if (obstacle is not null && !isOutbox && !IsDone(lsn, ordinal))
+        {
+            string cause = $"The table was truncated, but the record of that cannot reach its topic: {obstacle}.";
+            states.MarkStale(layout.FullName, $"{cause} skipped.operations=t accepts that for later truncations.");
+        }
+        Position position = PositionOf("TRUNCATE", lsn, ordinal);
+        batch.Records.Add(
+            obstacle is null ? batch.Change(layout, position, null, envelope) : SourceRecord.OffsetOnly(settings.Partition, position)
+        );
+        Settle(position, first);
+    }
+
+    private async ValueTask PrepareAsync(StreamedTable table, CancellationToken cancellation)
+    {
+        if (!parts.Router.IsRouted(table))
+            await parts.Router.RouteAsync(table, commitLsn, cancellation);
+        if (table.Target is { } target && parts.Chunks.MayPrecede(target.FullName, xid))
+            await parts.Chunks.GoFirstAsync(xid, Position, cancellation);
+    }
+
+    private async ValueTask ChangeAsync(
+        char kind,
+        StreamedTable table,
+        ReadOnlyMemory<byte> bytes,
+        long lsn,
+        CancellationToken cancellation
+    )
+    {
+        await PrepareAsync(table, cancellation);
+        if (described != 0 && described != table.Relation.Oid && table.Target is { } root)
+            await parts.Watch.NotePartitionAsync(root, described, commitLsn, cancellation);
+        described = 0;
+        if (table.Layout is null)
+            return;
+        table.Parse(bytes.Span);
+        int ordinal = CountRow(lsn);
         if (kind != 'D')
         {
-            message.Row(layout, table.Cells, old);
-            if (layout.MeetsNewLabel(table.Cells))
-                return false;
-            table.Layout = layout = layout.Admitting(table.Cells);
+            if (table.Layout.MeetsNewLabel(table.Cells))
+                await parts.Router.LearnLabelsAsync(table, cancellation);
+            if (table.Reselection is { } reselection)
+                await reselection.FillAsync(table, cancellation);
+            table.FillUnchanged();
+            table.Layout = table.Layout.Admitting(table.Cells);
         }
-        (int first, int ordinal) = (batch.Records.Count, CountRow(lsn));
-        Change change = new(layout, batch, batch.Source(layout, transaction!, lsn), lsn, ordinal);
+        if (kind == 'I' && settings.Signals.IsSignalTable(table.Layout.FullName) && !IsDone(lsn, ordinal))
+            await parts.Signals.RunRowAsync(table.Cells, cancellation);
+        AddChange(kind, table, lsn, ordinal);
+    }
+
+    private void AddChange(char kind, StreamedTable table, long lsn, int ordinal)
+    {
+        TableLayout layout = table.Layout!;
+        if (table is { HasOld: true, KeyOutsideIdentity: { } column } && !settings.Skips(Operations.Delete))
+            NoteWrongKey(layout, column);
+        int first = batch.Records.Count;
+        Change change = new(layout, batch.Source(layout, transaction!, lsn), lsn, ordinal);
         if (kind == 'I')
-            Add(change, "INSERT", "c", layout.Key(table.Cells), null, layout.Row(table.Cells));
+            Add(change, "INSERT", Operations.Insert, layout.Key(table.Cells), null, layout.Row(table.Cells));
         else if (kind == 'D')
-            Add(change, "DELETE", "d", layout.Key(old!), layout.Row(old!), null);
+            Add(change, "DELETE", Operations.Delete, layout.Key(table.OldCells), layout.Row(table.OldCells), null);
         else
-            AddUpdate(change, old, table.Cells);
+            AddUpdate(change, table.HasOld ? table.OldCells : null, table.Cells);
         if (batch.Records.Count > first)
-            Settle((Position)batch.Records[^1].SourceOffset!, first, batch);
-        return true;
+            Settle((Position)batch.Records[^1].SourceOffset!, first);
+    }
+
+    private void NoteWrongKey(TableLayout layout, string column)
+    {
+        if (states.Find(layout.FullName) is not { Stale: null })
+            return;
+        states.MarkStale(
+            layout.FullName,
+            $"A delete had a wrong key, because the column {column} is in the key but not in the replica identity. "
+                + "Set the table's REPLICA IDENTITY to FULL."
+        );
     }
 
     private void AddUpdate(in Change change, object?[]? old, object?[] cells)
     {
         TableLayout layout = change.Table;
-        (Struct? key, Struct? before, Struct after) = (layout.Key(cells), old is null ? null : layout.Row(old), layout.Row(cells));
+        Struct? key = layout.Key(cells);
+        Struct? before = old is null ? null : layout.Row(old);
+        Struct after = layout.Row(cells);
         if (old is not null && layout.Key(old) is { } oldKey && !oldKey.Equals(key))
         {
-            string? operation = settings.Skipped.Contains("c") ? "UPDATE" : null;
-            Add(change, operation, "d", oldKey, before, null, new("__debezium.newkey", key!.Schema, key));
-            Add(change, "UPDATE", "c", key, null, after, new("__debezium.oldkey", key.Schema, oldKey));
+            string? eventKind = settings.Skips(Operations.Insert) ? "UPDATE" : null;
+            Add(change, eventKind, Operations.Delete, oldKey, before, null, new("__debezium.newkey", key!.Schema, key));
+            Add(change, "UPDATE", Operations.Insert, key, null, after, new("__debezium.oldkey", key.Schema, oldKey));
         }
-        else if (!skipsUnchanged || !after.Equals(before))
+        else if (!settings.SkipsUnchanged || !after.Equals(before))
         {
-            Add(change, "UPDATE", "u", key, before, after);
+            Add(change, "UPDATE", Operations.Update, key, before, after);
         }
     }
 
-    /// <param name="operation">The kind of the event, or null if more records of it follow.</param>
+    /// <param name="eventKind">The kind of the event, or null if more records of it follow.</param>
     private void Add(
         in Change change,
-        string? operation,
-        string letter,
+        string? eventKind,
+        Operations operation,
         Struct? key,
         Struct? before,
         Struct? after,
         Header? otherKey = null
     )
     {
-        if (settings.Skipped.Contains(letter))
+        if (settings.Skips(operation))
             return;
-        (TableLayout table, RecordBatch batch) = (change.Table, change.Batch);
+        string letter = operation switch
+        {
+            Operations.Insert => "c",
+            Operations.Update => "u",
+            _ => "d",
+        };
+        TableLayout table = change.Table;
         Struct envelope = batch.Envelope(table, letter, before, after, change.Source, tally?.Count(table.FullName, change.Lsn));
-        Position? position = operation is null ? null : PositionOf(operation, change.Lsn, change.Ordinal);
-        bool isBuried = after is null && hasTombstones;
-        batch.AddChange(table, isBuried ? null : position, key, envelope, otherKey);
-        if (isBuried)
-            batch.AddChange(table, position, key, null, otherKey);
+        Position? position = eventKind is null ? null : PositionOf(eventKind, change.Lsn, change.Ordinal);
+        bool hasTombstone = after is null && settings.HasTombstones;
+        batch.Records.Add(batch.Change(table, hasTombstone ? null : position, key, envelope, otherKey));
+        if (hasTombstone)
+            batch.Records.Add(batch.Change(table, position, key, null, otherKey));
     }
 
     private int CountRow(long lsn)
     {
-        (rowOrdinal, rowLsn) = (lsn == rowLsn ? rowOrdinal + 1 : 1, lsn);
+        rowOrdinal = lsn == rowLsn ? rowOrdinal + 1 : 1;
+        rowLsn = lsn;
         return rowOrdinal;
     }
 
@@ -243,15 +320,19 @@ internal sealed class ChangeDecoder(Catalog catalog, Settings settings, ITaskCon
         new(wal, start)
         {
             Operation = operation,
-            TxId = (long)transaction!.TxId!,
+            TxId = xid,
             Lsn = lsn,
             Ordinal = ordinal,
-            TimeUs = transaction.Time.UnixUs,
+            TimeUs = transaction!.Time.UnixUs,
             EventCounts = tally?.Counts,
+            Tables = states.Stored,
         };
 
+    private bool IsDone(long lsn, int ordinal) =>
+        resumeAfter is { } done && done.TxId == xid && (lsn, ordinal).CompareTo((done.Lsn, done.Ordinal)) <= 0;
+
     // Events that are done were decoded all the same, so that the transaction's counts are right.
-    private void Settle(Position position, int first, RecordBatch batch)
+    private void Settle(Position position, int first)
     {
         if (resumeAfter is { } done && done.TxId == position.TxId)
         {
@@ -268,17 +349,5 @@ internal sealed class ChangeDecoder(Catalog catalog, Settings settings, ITaskCon
         Position = position;
     }
 
-    private readonly record struct Change(TableLayout Table, RecordBatch Batch, Struct Source, long Lsn, int Ordinal);
-
-    private sealed class CapturedTable(Relation relation)
-    {
-        public Relation Relation => relation;
-
-        /// <summary>Gets or sets the layout. It is read from the catalog when the first change needs it.</summary>
-        public TableLayout? Layout { get; set; }
-
-        public object?[] Cells { get; } = new object?[relation.Columns.Count];
-
-        public object?[] OldCells { get; } = new object?[relation.Columns.Count];
-    }
+    private readonly record struct Change(TableLayout Table, Struct Source, long Lsn, int Ordinal);
 }

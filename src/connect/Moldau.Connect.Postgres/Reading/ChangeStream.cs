@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Npgsql;
 using Npgsql.Replication;
 using Npgsql.Replication.Internal;
@@ -17,6 +16,7 @@ internal sealed class ChangeStream : IAsyncDisposable
     private const int BufferBytes = 16 * 1024;
 
     private readonly LogicalReplicationConnection connection;
+    private readonly RecordBatch batch;
     private readonly ChangeDecoder decoder;
     private readonly CancellationTokenSource closing = new();
     private readonly IAsyncEnumerator<XLogDataMessage> messages;
@@ -29,20 +29,28 @@ internal sealed class ChangeStream : IAsyncDisposable
     private long announced;
     private long confirmed;
 
-    private ChangeStream(LogicalReplicationConnection connection, ChangeDecoder decoder, Settings settings, long start)
+    // A second connection to a standby, whose timeline can change while the stream goes on.
+    private LogicalReplicationConnection? witness;
+
+    private ChangeStream(LogicalReplicationConnection connection, TaskParts parts, WalIdentity wal, Position from)
     {
-        (this.connection, this.decoder) = (connection, decoder);
+        Settings settings = parts.Settings;
+        this.connection = connection;
+        batch = parts.Batch;
+        decoder = new(parts, wal, from);
+        Wal = wal;
         // From version 18 on, PostgreSQL skips a change at which the publication did not exist, and only warns. The text is localized.
-        InnerConnection(connection).Notice += (_, sent) => skipped ??= sent.Notice.Routine == "LoadPublications" ? sent.Notice : null;
-        string publication = Database.Identifier(settings.PublicationName).Replace("'", "''", StringComparison.Ordinal);
+        NpgsqlInternals.ConnectionOf(connection).Notice += (_, sent) =>
+            skipped ??= sent.Notice.Routine == "LoadPublications" ? sent.Notice : null;
+        string publication = Database.Identifier(settings.Publication.Name).Replace("'", "''", StringComparison.Ordinal);
         Dictionary<string, string?> options = new() { ["proto_version"] = "1", ["publication_names"] = publication };
         if (connection.PostgreSqlVersion.Major >= 14)
             options["messages"] = "true";
         messages = connection
             .StartLogicalReplication(
-                new PgOutputReplicationSlot(Database.Identifier(settings.SlotName)),
+                new PgOutputReplicationSlot(Database.Identifier(settings.Slot.Name)),
                 closing.Token,
-                new NpgsqlLogSequenceNumber((ulong)start),
+                new NpgsqlLogSequenceNumber((ulong)from.Start),
                 options
             )
             .GetAsyncEnumerator();
@@ -50,25 +58,29 @@ internal sealed class ChangeStream : IAsyncDisposable
 
     public Position Position => decoder.Position;
 
-    public static async Task<ChangeStream> OpenAsync(
-        Database database,
-        Catalog catalog,
-        Settings settings,
-        ITaskContext context,
-        Position from,
-        CancellationToken cancellation
-    )
+    public WalIdentity Wal { get; }
+
+    /// <summary>Gets an LSN before which all transactions have been decoded, or 0 within a transaction.</summary>
+    /// <remarks>It may be that of a message which has not been decoded yet, so it orders snapshots but is never stored.</remarks>
+    public long ReachedLsn => decoder.IsBetweenTransactions ? Math.Max(Position.Start, (long)(ulong)connection.LastReceivedLsn) : 0;
+
+    public static async Task<ChangeStream> OpenAsync(TaskParts parts, Position from, CancellationToken cancellation)
     {
+        Database database = parts.Database;
         LogicalReplicationConnection connection = await database.OpenReplicationAsync(cancellation);
         try
         {
+            // Before the timeline is read, so that a promotion in between is not missed.
+            bool isStandby = await database.IsStandbyAsync(cancellation);
             // A snapshot or a pause may have taken long. Whether a gap is real follows from the stored offset, which a new task reads.
-            Slot slot = new(database, settings, context);
+            Slot slot = new(database, parts.Settings, parts.Context);
             await slot.InspectAsync(connection, cancellation);
             if (await slot.FindGapAsync(connection, from, cancellation) is { } gap)
                 throw new RetriableException($"The stream cannot continue: {gap}.");
-            context.Logger.Streaming(settings.SlotName, Database.LsnText(from.Start));
-            return new(connection, new(catalog, settings, context, slot.Position.Wal!, from), settings, from.Start);
+            connection.WalReceiverTimeout = await SilenceMaxAsync(database, cancellation);
+            parts.Context.Logger.Streaming(parts.Settings.Slot.Name, Database.LsnText(from.Start));
+            LogicalReplicationConnection? witness = isStandby ? await database.OpenReplicationAsync(cancellation) : null;
+            return new(connection, parts, slot.Position.Wal!, from) { witness = witness };
         }
         catch
         {
@@ -80,7 +92,8 @@ internal sealed class ChangeStream : IAsyncDisposable
     /// <summary>
     /// Waits for records, and adds those that have arrived. It returns when <paramref name="until"/> completes, at the latest.
     /// </summary>
-    public async ValueTask ReadAsync(RecordBatch batch, Task until, CancellationToken cancellation)
+    /// <param name="watermark">An LSN after which it returns between two transactions, or null.</param>
+    public async ValueTask ReadAsync(Task until, long? watermark, CancellationToken cancellation)
     {
         do
         {
@@ -90,11 +103,21 @@ internal sealed class ChangeStream : IAsyncDisposable
             await receiving;
             receiving = null;
             ThrowIfSkipped();
-            while (!decoder.TryDecode(buffer.AsSpan(0, length), lsn, batch))
-                await decoder.DescribeAsync(cancellation);
+            await decoder.DecodeAsync(buffer.AsMemory(0, length), lsn, cancellation);
             batch.Bytes += length;
             isWithinMessage = false;
-        } while (!batch.IsFull && !until.IsCompleted);
+        } while (!batch.IsFull && !until.IsCompleted && (watermark is null || ReachedLsn < watermark));
+    }
+
+    /// <summary>Checks that the positions so far lie on the timeline that they name. Call it before they are returned.</summary>
+    /// <exception cref="RetriableException">The standby has been promoted, or follows a new primary.</exception>
+    public async ValueTask CheckTimelineAsync(CancellationToken cancellation)
+    {
+        if (witness is null)
+            return;
+        long timeline = (await witness.IdentifySystem(cancellation)).Timeline;
+        if (timeline != Wal.Timeline)
+            throw new RetriableException(Invariant($"The server has moved on to timeline {timeline}, where the stream continues."));
     }
 
     /// <summary>Moves the position over WAL that the server has read without finding anything to send, and returns it.</summary>
@@ -140,12 +163,20 @@ internal sealed class ChangeStream : IAsyncDisposable
         if (receiving is not null)
             _ = (await Task.WhenAny(receiving)).Exception;
         await connection.DisposeAsync();
+        if (witness is not null)
+            await witness.DisposeAsync();
         closing.Dispose();
     }
 
-    // Npgsql has no event for the notices of a replication connection.
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_npgsqlConnection")]
-    private static extern ref NpgsqlConnection InnerConnection(ReplicationConnection connection);
+    // While the server decodes a transaction of which it sends nothing, it answers only after half of wal_sender_timeout, or never.
+    private static async Task<TimeSpan> SilenceMaxAsync(Database database, CancellationToken cancellation)
+    {
+        const long leastMs = 60_000;
+        long ms = Database.Number(
+            await database.ScalarAsync("SELECT setting FROM pg_settings WHERE name = 'wal_sender_timeout'", cancellation)
+        );
+        return ms == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Max(ms, leastMs));
+    }
 
     private static string WithoutPublication(string message) =>
         $"PostgreSQL: {message}. A slot cannot send changes that are older than the publication, even if that exists now. "
@@ -166,7 +197,8 @@ internal sealed class ChangeStream : IAsyncDisposable
                 throw new EndOfStreamException("The server has ended the stream");
             isWithinMessage = true;
             XLogDataMessage message = messages.Current;
-            (lsn, length) = ((long)(ulong)message.WalStart, (int)message.Data.Length);
+            lsn = (long)(ulong)message.WalStart;
+            length = (int)message.Data.Length;
             if (length > buffer.Length || buffer.Length > 64 * Math.Max(length, BufferBytes))
                 buffer = new byte[Math.Max(length, BufferBytes)];
             await message.Data.ReadExactlyAsync(buffer.AsMemory(0, length));

@@ -37,28 +37,16 @@ internal ref struct MessageReader(ReadOnlySpan<byte> message)
 
     public Relation Relation()
     {
-        (long oid, string schema, string name, char identity) = (Id(), Text(), Text(), Tag());
-        var columns = new (string, long, int, bool)[Int16()];
+        long oid = Id();
+        string schema = Text();
+        string name = Text();
+        IdentityKind identity = Table.KindOf(Tag());
+        var columns = new SentColumn[Int16()];
         for (int i = 0; i < columns.Length; i++)
         {
             bool isIdentity = (Tag() & 1) != 0;
-            columns[i] = (Text(), Id(), Int32(), isIdentity);
+            columns[i] = new(Text(), Id(), Int32(), isIdentity);
         }
-        return new(oid, schema, name, identity == 'd', identity == 'f', columns);
-    }
-
-    /// <summary>Parses a row into <paramref name="cells"/>. An unchanged TOAST value is taken from the old row if that has it.</summary>
-    public void Row(TableLayout layout, object?[] cells, object?[]? old)
-    {
-        Bytes(3); // The kind of row, and the number of columns.
-        for (int i = 0; i < cells.Length; i++)
-        {
-            cells[i] = Tag() switch
-            {
-                't' => layout.Parse(i, Bytes(Int32())),
-                'u' => old?[i] ?? layout.Unavailable(i),
-                _ => null,
-            };
-        }
+        return new(oid, schema, name, identity, columns);
     }
 }

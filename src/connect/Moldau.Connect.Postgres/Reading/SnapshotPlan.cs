@@ -16,21 +16,28 @@ internal sealed record Scan(Table Table, Table Store, string Hash);
 /// attempt did. Where the stream may not have a whole row, the changed rows are read as well, so that a row can come twice but is never
 /// missing.
 /// </remarks>
-internal sealed class SnapshotPlan(Database database, Settings settings, Position from, long nextXid)
+/// <param name="firstXids">The transactions that the first attempt saw, or null if this is the first.</param>
+internal sealed class SnapshotPlan(Database database, Settings settings, Survey survey, string? firstXids, long nextXid)
 {
     private const long XidMask = uint.MaxValue;
+    private const string NoCtid = "'(0,0)'";
+
+    // xmin has 32 bits. It stands for the latest id with those bits.
+    private string Xid => Invariant($"greatest(0, {nextXid} - (({nextXid} - xmin::text::bigint) & {XidMask}))");
+
+    private string IsOld => firstXids is null ? "false" : $"txid_visible_in_snapshot({Xid}, {Database.Literal(firstXids)})";
 
     /// <summary>Returns the scans in Debezium's order: that of the include list, and then of the names.</summary>
-    public static List<Scan> Scans(Catalog catalog, Settings settings)
+    /// <remarks>A table whose changes do not reach its topic is not read, because its rows would go stale.</remarks>
+    public static List<Scan> Scans(Survey survey, TableFaults faults, Settings settings)
     {
+        IEnumerable<Table> tables = survey
+            .Captured.Where(table => settings.Snapshot.Includes(table.FullName) && faults.WhyInterrupted(table) is null)
+            .OrderBy(table => settings.Tables.Included.IndexOf(table.FullName));
         List<Scan> scans = [];
-        foreach (
-            Table table in catalog
-                .Captured.Where(table => settings.SnapshotTables.IsEmpty || settings.SnapshotTables.Matches(table.ToString()))
-                .OrderBy(table => settings.Tables.Included.IndexOf(table.ToString()))
-        )
+        foreach (Table table in tables)
         {
-            foreach (Table store in table.Stores)
+            foreach (Table store in settings.Snapshot.Overrides.ContainsKey(table.FullName) ? [table] : table.Stores)
             {
                 byte[] identity = Encoding.UTF8.GetBytes(Invariant($"{scans.LastOrDefault()?.Hash} {table.Oid} {store.Oid} {table}"));
                 scans.Add(new(table, store, Convert.ToHexStringLower(SHA256.HashData(identity), 0, 8)));
@@ -40,63 +47,73 @@ internal sealed class SnapshotPlan(Database database, Settings settings, Positio
     }
 
     /// <summary>Locks a table as a SELECT does, and returns the query for its rows.</summary>
-    /// <param name="isResumed">Whether an earlier attempt has begun this snapshot.</param>
     /// <param name="afterRow">The last row that is done, or 0.</param>
     /// <exception cref="RetriableException">The table was rewritten since the transaction began, so it looks empty.</exception>
     public async Task<(string Query, string Part)> SelectAsync(
         Scan scan,
+        Selection selection,
         TableLayout layout,
-        bool isResumed,
         long afterRow,
         CancellationToken cancellation
     )
     {
-        await database.ExecuteAsync($"SELECT FROM ONLY {scan.Store.Quoted} LIMIT 0", cancellation);
-        string facts = Invariant(
+        // A grant on a root does not let a role name its partitions.
+        bool isDirect =
+            selection.Override is null && (scan.Store == scan.Table || scan.Store is { MaySelect: true, HasRowSecurity: false });
+        string from = selection.Override ?? (isDirect ? $"ONLY {scan.Store.Quoted}" : scan.Table.Quoted);
+        string filter =
+            isDirect || selection.Override is not null
+                ? selection.Filter
+                : Invariant($"tableoid = {scan.Store.Oid} AND {selection.Filter}");
+        await database.ExecuteAsync($"SELECT FROM {from} LIMIT 0", cancellation);
+        StoreFacts facts = await ReadFactsAsync(scan, cancellation);
+
+        bool hasCtid = isDirect && facts.HasCtid;
+        string select =
+            $"SELECT {string.Join(", ", selection.Expressions(layout).Prepend(hasCtid ? "ctid" : NoCtid))} FROM {from} WHERE {filter}";
+        if (!hasCtid || !facts.IsUnaltered)
+            return (select, "all rows");
+        string isUnread = Invariant($"ctid > '({afterRow >> 16},{afterRow & 0xffff})'");
+        // The first attempt's list of open transactions lacks their subtransactions, so any id from the oldest open one on may be new.
+        string mayBeNew = $"{Xid} >= txid_snapshot_xmin({Database.Literal(firstXids!)})";
+        // After transaction ids have wrapped around, an ancient row can look like a new one.
+        return facts.HasWholeUpdates && nextXid <= XidMask && selection.Filter == "true" && await IsStreamedAsync(cancellation)
+            ? ($"{select} AND {isUnread} AND {IsOld}", "the rows that are neither done nor in the stream")
+            : ($"{select} AND ({isUnread} OR {mayBeNew})", "the rows that are not done, or have changed since");
+    }
+
+    private async Task<StoreFacts> ReadFactsAsync(Scan scan, CancellationToken cancellation)
+    {
+        string query = Invariant(
             $"""
-            SELECT relfilenode = pg_relation_filenode(oid) AND oid = to_regclass({Database.Literal(scan.Store.Quoted)}),
-              relam = 2 AND has_table_privilege(oid, 'SELECT'), {(isResumed ? IsOld : "false")},
+            SELECT oid = to_regclass({Database.Literal(scan.Store.Quoted)}) AND NOT EXISTS (
+                SELECT FROM pg_class WHERE oid = ANY ({Database.Oids(scan.Store.Stores)}) AND relfilenode <> pg_relation_filenode(oid)),
+              relam = 2 AND has_table_privilege(oid, 'SELECT'), {IsOld},
               relreplident = 'f' OR coalesce(pg_relation_size(reltoastrelid), 0) = 0
             FROM pg_class WHERE oid = {scan.Store.Oid}
             """
         );
-        if (await database.QueryAsync(facts, cancellation) is not [["t", var hasCtid, var isUnaltered, var hasWholeUpdates]])
-            throw new RetriableException($"The table {scan.Store} was rewritten during the snapshot, which continues with its new rows.");
-
-        IEnumerable<string> columns = layout.Columns.Select(
-            (column, cell) => layout.IsRead(cell) ? Database.Identifier(column.Name) : "NULL"
-        );
-        string select = $"SELECT {string.Join(", ", columns.Prepend(hasCtid == "t" ? "ctid" : "'(0,0)'"))} FROM ONLY {scan.Store.Quoted}";
-        if (hasCtid != "t" || isUnaltered != "t")
-            return (select, "all rows");
-        string isUnread = Invariant($"ctid > '({afterRow >> 16},{afterRow & 0xffff})'");
-        // The first attempt's list of open transactions lacks their subtransactions, so any id from the oldest open one on may be new.
-        string mayBeNew = $"{Xid} >= txid_snapshot_xmin({FirstXids})";
-        // After transaction ids have wrapped around, an ancient row can look like a new one.
-        return hasWholeUpdates == "t" && nextXid <= XidMask && await IsStreamedAsync(scan.Table, cancellation)
-            ? ($"{select} WHERE {isUnread} AND {IsOld}", "the rows that are neither done nor in the stream")
-            : ($"{select} WHERE {isUnread} OR {mayBeNew}", "the rows that are not done, or have changed since");
+        return await database.QueryAsync(query, cancellation) is [["t", var hasCtid, var isUnaltered, var hasWholeUpdates]]
+            ? new(hasCtid == "t", isUnaltered == "t", hasWholeUpdates == "t")
+            : throw new RetriableException($"The table {scan.Store} was rewritten during the snapshot, which continues with its new rows.");
     }
 
-    // xmin has 32 bits. It stands for the latest id with those bits.
-    private string Xid => Invariant($"greatest(0, {nextXid} - (({nextXid} - xmin::text::bigint) & {XidMask}))");
-
-    private string IsOld => $"txid_visible_in_snapshot({Xid}, {FirstXids})";
-
-    private string FirstXids => Database.Literal(from.Snapshot!.Xids);
-
-    private async Task<bool> IsStreamedAsync(Table table, CancellationToken cancellation)
+    // Whether the stream has had each insert and update since the first attempt.
+    private async Task<bool> IsStreamedAsync(CancellationToken cancellation)
     {
-        if (!settings.IsStreaming || settings.Skipped.Overlaps(["c", "u"]) || settings.Config.GetBoolean("skip.messages.without.change"))
+        const Operations writes = Operations.Insert | Operations.Update;
+        if (!settings.IsStreaming || settings.Skips(writes) || settings.SkipsUnchanged || survey.Publication?.Sent.HasFlag(writes) != true)
             return false;
-        string query = $"""
+        string query = Invariant(
+            $"""
             SELECT 1 FROM pg_publication p
-            WHERE pubname = {Database.Literal(settings.PublicationName)} AND pubinsert AND pubupdate AND {IsOld}
-              AND EXISTS (
-                SELECT FROM pg_publication_tables t WHERE t.pubname = p.pubname AND to_jsonb(t) ->> 'rowfilter' IS NULL
-                  AND (schemaname, tablename) = ({Database.Literal(table.Schema)}, {Database.Literal(table.Name)}))
-              AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND NOT {IsOld})
-            """;
+            WHERE oid = {survey.Publication.Oid} AND {IsOld} AND NOT EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND NOT {IsOld})
+            """
+        );
         return (await database.QueryAsync(query, cancellation)).Count > 0;
     }
+
+    /// <param name="IsUnaltered">Whether the table's definition is older than the first attempt.</param>
+    /// <param name="HasWholeUpdates">Whether each update in the stream has all values of its row.</param>
+    private sealed record StoreFacts(bool HasCtid, bool IsUnaltered, bool HasWholeUpdates);
 }

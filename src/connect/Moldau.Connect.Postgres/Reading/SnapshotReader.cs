@@ -1,19 +1,25 @@
+using Npgsql;
+
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Reads the rows of the captured tables in one transaction, on a connection that it owns.</summary>
-/// <param name="origin">Where the stream will start, with the progress of an earlier attempt if there was one.</param>
-internal sealed class SnapshotReader(Database database, Settings settings, ITaskContext context, Position origin) : IAsyncDisposable
+/// <remarks>A table that cannot be read is recorded as unread, and the snapshot goes on with the next one.</remarks>
+internal sealed class SnapshotReader : IAsyncDisposable
 {
     // Rows must come in the order of their ctid.
     private const string PlainScans =
         "SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0; SET LOCAL enable_indexscan = off; "
         + "SET LOCAL enable_bitmapscan = off";
 
-    private Catalog catalog = null!;
+    private readonly TaskParts parts;
+    private readonly Database database;
+    private readonly Catalog catalog;
+    private readonly Survey survey;
+    private readonly List<Scan> scans;
+    private readonly Provenance provenance;
+    private readonly long nextXid;
+    private readonly string xids;
     private SnapshotPlan plan = null!;
-    private Provenance provenance = null!;
-    private List<Scan> scans = [];
-    private bool isResumed;
     private int next;
     private long rows;
 
@@ -27,107 +33,183 @@ internal sealed class SnapshotReader(Database database, Settings settings, ITask
     // A row is held back until the next one shows whether it is the last of its table, or of all.
     private HeldRow? held;
 
+    /// <param name="seen">The transaction's snapshot, as XMIN:XMAX:OPEN,OPEN.</param>
+    private SnapshotReader(TaskParts parts, Database database, Survey survey, string seen)
+    {
+        this.parts = parts;
+        this.database = database;
+        this.survey = survey;
+        string[] bounds = seen.Split(':');
+        // In the snapshot of a slot, rollbacks can leave xmax below xmin. PostgreSQL writes such a text, but refuses to read it.
+        nextXid = Math.Max(Database.Number(bounds[0]), Database.Number(bounds[1]));
+        xids = Invariant($"{bounds[0]}:{nextXid}:{bounds[2]}");
+        catalog = new(database, parts.Rules);
+        scans = SnapshotPlan.Scans(survey, parts.Watch.FaultsIn(survey), parts.Settings);
+        provenance = new(new(Stamp.Now(parts.Context.Time)), nextXid, null);
+    }
+
     /// <summary>Gets the position after the records that have been added. At the end it has no snapshot.</summary>
     public Position Position { get; private set; } = null!;
 
-    /// <param name="exported">The snapshot of a slot that has just been created, or null.</param>
-    public async Task BeginAsync(string? exported, CancellationToken cancellation)
-    {
-        string import = exported is null ? "" : $"; SET TRANSACTION SNAPSHOT {Database.Literal(exported)}";
-        await database.ExecuteAsync($"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY{import}", cancellation);
-        string[] seen = (await database.QueryAsync("SELECT txid_current_snapshot()", cancellation))[0][0]!.Split(':');
-        // In the snapshot of a slot, rollbacks can leave xmax below xmin. PostgreSQL writes such a text, but refuses to read it.
-        long nextXid = Math.Max(Database.Number(seen[0]), Database.Number(seen[1]));
-        string xids = Invariant($"{seen[0]}:{nextXid}:{seen[2]}");
-        catalog = await Catalog.ReadAsync(database, settings, context.Logger, cancellation);
-        (scans, plan) = (SnapshotPlan.Scans(catalog, settings), new(database, settings, origin, nextXid));
-        provenance = new(new(Stamp.Now(context.Time)), nextXid, null);
+    private TableStates States => parts.Watch.States;
 
-        // If the tables up to the stored one are others now, the snapshot begins again.
-        int stored = origin.Snapshot is { Xids.Length: > 0 } earlier
-            ? (earlier.Tables is null or "" ? 0 : scans.FindIndex(s => s.Hash == earlier.Tables))
-            : -1;
-        (isResumed, next) = (stored >= 0, Math.Max(0, stored));
-        Position = latest = (isResumed ? origin : origin with { Snapshot = new(xids, null), Row = 0 }) with
+    /// <summary>Begins a snapshot of all tables.</summary>
+    /// <param name="origin">Where the stream will start.</param>
+    /// <param name="exported">The snapshot of a slot that has just been created, or null.</param>
+    public static async Task<SnapshotReader> BeginAsync(TaskParts parts, Position origin, string? exported, CancellationToken cancellation)
+    {
+        SnapshotReader reader = await OpenAsync(parts, exported, cancellation);
+        parts.Watch.NoteSnapshot(reader.scans.Select(static scan => scan.Table).Distinct());
+        reader.StartAt(new(origin.Wal, origin.Start) { Snapshot = new(reader.xids, null) }, scan: 0, isResumed: false);
+        return reader;
+    }
+
+    /// <summary>Continues the snapshot of a position. Returns null if it has none, or if the tables up to the stored one are others now.</summary>
+    public static async Task<SnapshotReader?> ResumeAsync(TaskParts parts, Position stored, CancellationToken cancellation)
+    {
+        if (stored.Snapshot is not { Xids.Length: > 0 } earlier)
+            return null;
+        SnapshotReader reader = await OpenAsync(parts, exported: null, cancellation);
+        int scan = earlier.Tables is null or "" ? 0 : reader.scans.FindIndex(each => each.Hash == earlier.Tables);
+        if (scan < 0)
         {
-            TimeUs = provenance.Time.UnixUs,
-        };
-        context.SetGauge("snapshot_remaining_tables", scans.Count - next);
+            await reader.DisposeAsync();
+            return null;
+        }
+        reader.StartAt(new(stored.Wal, stored.Start) { Snapshot = earlier, Row = stored.Row }, scan, isResumed: true);
+        return reader;
     }
 
     /// <summary>Adds rows until the batch is full, or a table ends.</summary>
-    public async ValueTask ReadAsync(RecordBatch batch, CancellationToken cancellation)
+    public async ValueTask ReadAsync(CancellationToken cancellation)
     {
-        if (copy is null && next == scans.Count)
+        if (next == scans.Count)
         {
-            Position = new(origin.Wal, origin.Start) { TimeUs = provenance.Time.UnixUs, IsInitial = true };
+            Position = new(latest.Wal, latest.Start) { TimeUs = provenance.Time.UnixUs, IsInitial = true };
             if (held is { } last)
-                Add(batch, last with { Position = Position }, "last");
-            context.Logger.SnapshotComplete(rows);
+                Add(last with { Position = Position }, "last");
+            parts.Context.Logger.SnapshotComplete(rows);
             return;
         }
-        copy ??= await OpenAsync(scans[next], cancellation);
-        while (!batch.IsFull)
+        try
         {
-            if (copy.Read(layout, cells, out long ctid) is > 0 and var size)
-            {
-                Hold(batch, ctid);
-                batch.Bytes += size;
-            }
-            else if (!await copy.FillAsync(cancellation))
-            {
-                await Interlocked.Exchange(ref copy, null).DisposeAsync();
-                await database.ExecuteAsync("RESET enable_indexscan; RESET enable_bitmapscan", cancellation);
-                context.SetGauge("snapshot_remaining_tables", scans.Count - ++next);
+            copy ??= await OpenScanAsync(scans[next], cancellation);
+            if (await CopyAsync(copy, cancellation))
                 return;
-            }
         }
+        catch (PostgresException failure) when (Database.ConcernsStatement(failure) && !failure.IsTransient)
+        {
+            Table table = scans[next].Table;
+            string cause = parts.Watch.Faults.WhyUnreadable(table) ?? $"{Database.TextOf(failure)}.";
+            States.MarkUnread(table.FullName, $"The snapshot could not read the table. {cause}");
+        }
+        await EndScanAsync(cancellation);
     }
 
     // Closing the connection cancels an unfinished COPY. Disposing its stream would read it to the end.
     public ValueTask DisposeAsync() => database.DisposeAsync();
 
-    private async Task<CopyReader> OpenAsync(Scan scan, CancellationToken cancellation)
+    private static async Task<SnapshotReader> OpenAsync(TaskParts parts, string? exported, CancellationToken cancellation)
     {
-        layout = await catalog.DescribeAsync(scan.Table, cancellation);
-        (cells, middleSource) = (new object?[layout.Columns.Count], null);
+        Database database = await Database.OpenAsync(parts.Settings.Connection, parts.Context, cancellation);
+        try
+        {
+            string import = exported is null ? "" : $"; SET TRANSACTION SNAPSHOT {Database.Literal(exported)}";
+            await database.ExecuteAsync(Database.BeginReading + import, cancellation);
+            string? seen = await database.ScalarAsync("SELECT txid_current_snapshot()", cancellation);
+            return new(parts, database, await Survey.ReadAsync(database, parts.Settings, cancellation), seen!);
+        }
+        catch
+        {
+            await database.DisposeAsync();
+            throw;
+        }
+    }
+
+    private void StartAt(Position origin, int scan, bool isResumed)
+    {
+        latest = origin with { TimeUs = provenance.Time.UnixUs };
+        Position = latest;
+        plan = new(database, parts.Settings, survey, isResumed ? origin.Snapshot!.Xids : null, nextXid);
+        next = scan;
+        parts.Context.SetGauge("snapshot_remaining_tables", scans.Count - next);
+    }
+
+    private async Task<CopyReader> OpenScanAsync(Scan scan, CancellationToken cancellation)
+    {
+        await database.ExecuteAsync("SAVEPOINT scan", cancellation);
         if (latest.Snapshot!.Tables != scan.Hash)
             latest = latest with { Snapshot = latest.Snapshot with { Tables = scan.Hash }, Row = 0 };
-        (string query, string part) = await plan.SelectAsync(scan, layout, isResumed, latest.Row, cancellation);
-        context.Logger.ReadingTable(scan.Store.ToString(), part);
-        await database.ExecuteAsync(PlainScans, cancellation);
+        string? custom = parts.Settings.Snapshot.Overrides.GetValueOrDefault(scan.Table.FullName);
+        Selection selection = await Selection.ReadAsync(database, catalog, parts.Settings, survey, scan.Table, custom, cancellation);
+        layout = parts.LayoutOf(scan.Table, selection);
+        cells = new object?[layout.Columns.Count];
+        (string query, string part) = await plan.SelectAsync(scan, selection, layout, latest.Row, cancellation);
+        parts.Context.Logger.ReadingTable(scan.Store.FullName, part);
+        if (custom is null)
+            await database.ExecuteAsync(PlainScans, cancellation);
         return new(await database.CopyAsync(query, cancellation));
     }
 
-    private void Hold(RecordBatch batch, long ctid)
+    // Returns whether the scan has more rows.
+    private async ValueTask<bool> CopyAsync(CopyReader reader, CancellationToken cancellation)
+    {
+        RecordBatch batch = parts.Batch;
+        while (!batch.IsFull)
+        {
+            int size = reader.Read(layout, cells, out long ctid);
+            if (size > 0)
+                Hold(ctid);
+            else if (!await reader.FillAsync(cancellation))
+                return false;
+            batch.Bytes += size;
+        }
+        return true;
+    }
+
+    // The rollback ends a failure and the settings of the scan, and releases the table for the application's migrations.
+    private async Task EndScanAsync(CancellationToken cancellation)
+    {
+        if (copy is not null)
+            await copy.DisposeAsync();
+        copy = null;
+        await database.ExecuteAsync("ROLLBACK TO scan; RELEASE scan", cancellation);
+        next++;
+        parts.Context.SetGauge("snapshot_remaining_tables", scans.Count - next);
+    }
+
+    private void Hold(long ctid)
     {
         Table table = scans[next].Table;
-        bool isFirstOfTable = !ReferenceEquals(held?.Table, table);
+        bool isFirstOfTable = held?.Table != table;
         if (held is { } previous)
-        {
-            bool isFirstOfAll = previous.IsFirst && ReferenceEquals(previous.Table, scans[0].Table);
-            Add(
-                batch,
-                previous,
-                isFirstOfAll ? "first"
-                    : isFirstOfTable ? "last_in_data_collection"
-                    : previous.IsFirst ? "first_in_data_collection"
-                    : null
-            );
-        }
+            Add(previous, MarkOf(previous, isLastOfTable: isFirstOfTable));
+        if (isFirstOfTable)
+            middleSource = null;
         bool isFirst = isFirstOfTable && latest.Row == 0;
         // A row that has changed since the first attempt can lie before the stored position.
-        latest = latest with { Row = Math.Max(ctid, latest.Row) };
+        latest = latest with { Row = Math.Max(ctid, latest.Row), Tables = States.Stored };
         layout = layout.Admitting(cells);
         held = new(table, layout, layout.Key(cells), layout.Row(cells), latest, isFirst);
     }
 
-    private void Add(RecordBatch batch, in HeldRow row, string? mark)
+    private string? MarkOf(in HeldRow row, bool isLastOfTable)
     {
+        if (row.IsFirst && row.Table == scans[0].Table)
+            return "first";
+        if (isLastOfTable)
+            return "last_in_data_collection";
+        return row.IsFirst ? "first_in_data_collection" : null;
+    }
+
+    private void Add(in HeldRow row, string? mark)
+    {
+        RecordBatch batch = parts.Batch;
         Struct source = mark is null
-            ? middleSource ??= batch.Source(row.Layout, provenance, origin.Start, "true")
-            : batch.Source(row.Layout, provenance, origin.Start, mark);
-        batch.AddChange(row.Layout, Position = row.Position, row.Key, batch.Envelope(row.Layout, "r", null, row.Value, source));
+            ? middleSource ??= batch.Source(row.Layout, provenance, latest.Start, "true")
+            : batch.Source(row.Layout, provenance, latest.Start, mark);
+        Position = row.Position.Tables == States.Stored ? row.Position : row.Position with { Tables = States.Stored };
+        batch.Records.Add(batch.Change(row.Layout, Position, row.Key, batch.Envelope(row.Layout, "r", null, row.Value, source)));
         rows++;
     }
 

@@ -7,11 +7,11 @@ using System.Text.RegularExpressions;
 namespace Moldau.Connect.Postgres;
 
 /// <summary>
-/// Represents the keys that truncate, mask, hash or annotate columns. The first rule that matches a column applies, in that order.
+/// Represents the keys that mask, hash, truncate or annotate columns. The first rule that matches a column applies, in that order.
 /// </summary>
 internal sealed partial class ColumnRuleSet
 {
-    private readonly List<(int Rank, NamePatterns Columns, Rule Apply)> rules = [];
+    private readonly List<(RuleKind Kind, NamePatterns Columns, Rule Apply)> rules = [];
     private readonly NamePatterns annotatedColumns;
     private readonly NamePatterns annotatedTypes;
 
@@ -25,31 +25,42 @@ internal sealed partial class ColumnRuleSet
             if (key.StartsWith("column.mask.", StringComparison.Ordinal) || key.StartsWith("column.truncate.", StringComparison.Ordinal))
                 Add(key, columns);
         }
-        rules = [.. rules.OrderBy(static rule => rule.Rank)];
+        rules = [.. rules.OrderBy(static rule => rule.Kind)];
     }
 
-    private delegate (Schema Schema, Func<object?, object?>? Change) Rule(Column column, Schema schema, Action<string> warn);
+    private delegate (Schema Schema, Func<object?, object?>? Change) Rule(Column column, Schema schema);
+
+    private enum RuleKind
+    {
+        Mask,
+        Hash,
+        Truncate,
+    }
 
     /// <summary>Gets the patterns for names of columns.</summary>
     public IEnumerable<NamePatterns> ColumnPatterns => rules.Select(static rule => rule.Columns).Append(annotatedColumns);
 
+    /// <summary>Gets the patterns of the columns that are masked or hashed.</summary>
+    public IEnumerable<NamePatterns> MaskPatterns =>
+        rules.Where(static rule => rule.Kind != RuleKind.Truncate).Select(static rule => rule.Columns);
+
     public NamePatterns TypePatterns => annotatedTypes;
 
     /// <summary>Returns the schema of a column's field in values, and the function that its values pass through, if any.</summary>
-    public (Schema Schema, Func<object?, object?>? Change) Apply(string table, Column column, Schema schema, Action<string> warn)
+    public (Schema Schema, Func<object?, object?>? Change) Apply(Target table, Column column, Schema schema)
     {
-        string name = $"{table}.{column.Name}";
-        if (rules.Find(rule => rule.Columns.Matches(name)).Apply is { } apply)
-            return apply(column, schema, warn);
-        if (!annotatedColumns.Matches(name) && !annotatedTypes.Matches($"{table}.{JdbcSize.TypeName(column)}"))
+        if (rules.Find(rule => rule.Columns.MatchesColumn(table.Aliases, column.Name)).Apply is { } apply)
+            return apply(column, schema);
+        string type = JdbcSize.TypeName(column);
+        if (!annotatedColumns.MatchesColumn(table.Aliases, column.Name) && !annotatedTypes.MatchesColumn(table.Aliases, type))
             return (schema, null);
-        (int length, int scale) = JdbcSize.Of(column);
+        (int length, int? scale) = JdbcSize.Of(column);
         Schema annotated = schema
-            .WithParameter("__debezium.source.column.type", JdbcSize.TypeName(column).ToUpperInvariant())
-            .WithParameter("__debezium.source.column.length", Invariant($"{length}"))
-            .WithParameter("__debezium.source.column.scale", Invariant($"{scale}"))
-            .WithParameter("__debezium.source.column.name", column.Name);
-        return (annotated, null);
+            .WithParameter("__debezium.source.column.type", type.ToUpperInvariant())
+            .WithParameter("__debezium.source.column.length", Invariant($"{length}"));
+        if (scale is not null)
+            annotated = annotated.WithParameter("__debezium.source.column.scale", Invariant($"{scale}"));
+        return (annotated.WithParameter("__debezium.source.column.name", column.Name), null);
     }
 
     private static object? Cut(object? value, int length) =>
@@ -61,20 +72,17 @@ internal sealed partial class ColumnRuleSet
         };
 
     private static Rule Truncate(int length) =>
-        (column, schema, _) =>
+        (column, schema) =>
             JdbcSize.Of(column).Length > length
                 ? (schema.WithParameter("truncateLength", Invariant($"{length}")), value => Cut(value, length))
                 : (schema, null);
 
+    // A masked column of another type than characters is read as its text, which has no declared length.
     private static Rule Mask(Func<string?, int, object?> mask) =>
-        (column, schema, warn) =>
+        (column, schema) =>
         {
-            schema = schema.WithParameter("masked", "true");
-            int length = JdbcSize.Of(column).Length;
-            if (column.Type.Resolve(-1).Type is { Labels: not null } or { Name: "text" or "varchar" or "bpchar" or "char" or "name" })
-                return (schema, value => mask((string?)value, length));
-            warn("is not masked, because masks apply only to character types. Leave it out with column.exclude.list");
-            return (schema, null);
+            int length = column.Type.IsCharacters ? JdbcSize.Of(column).Length : int.MaxValue;
+            return (schema.WithParameter("masked", "true"), value => mask((string?)value, length));
         };
 
     private static Rule Hash(string shownKey, string algorithm, byte[] salt, bool isPlain)
@@ -82,20 +90,13 @@ internal sealed partial class ColumnRuleSet
         HashAlgorithmName name = new(algorithm.Replace("-", "", StringComparison.Ordinal).ToUpperInvariant());
         if (name.Name is not ("MD5" or "SHA1" or "SHA256" or "SHA384" or "SHA512"))
             throw new ConfigException(shownKey, $"'{algorithm}' is not one of MD5, SHA-1, SHA-256, SHA-384 and SHA-512");
-        return Mask(
-            (text, length) =>
-                text is null
-                    ? null
-                    : Cut(
-                        Convert.ToHexStringLower(
-                            CryptographicOperations.HashData(
-                                name,
-                                (byte[])[.. salt, .. isPlain ? Encoding.UTF8.GetBytes(text) : Serialized(text)]
-                            )
-                        ),
-                        length
-                    )
-        );
+        return Mask((text, length) => text is null ? null : Cut(Digest(text), length));
+
+        string Digest(string text)
+        {
+            byte[] salted = [.. salt, .. isPlain ? Encoding.UTF8.GetBytes(text) : Serialized(text)];
+            return Convert.ToHexStringLower(CryptographicOperations.HashData(name, salted));
+        }
     }
 
     // Java's serialization of a string: a header, the length, and each UTF-16 unit by itself in UTF-8, with two bytes for zero.
@@ -136,20 +137,14 @@ internal sealed partial class ColumnRuleSet
             );
         if (match.Groups["hash"] is { Success: true, Value: var algorithm })
         {
-            rules.Add(
-                (
-                    2,
-                    new(shown, columns),
-                    Hash(shown, algorithm, Encoding.UTF8.GetBytes(match.Groups["salt"].Value), match.Groups["v2"].Success)
-                )
-            );
+            byte[] salt = Encoding.UTF8.GetBytes(match.Groups["salt"].Value);
+            rules.Add((RuleKind.Hash, new(shown, columns), Hash(shown, algorithm, salt, match.Groups["v2"].Success)));
             return;
         }
         string stars = new('*', int.Parse(match.Groups["length"].ValueSpan, CultureInfo.InvariantCulture));
-        rules.Add(
-            match.Groups["kind"].Value == "mask.with"
-                ? (1, new(key, columns), Mask((_, _) => stars))
-                : (0, new(key, columns), Truncate(stars.Length))
-        );
+        if (match.Groups["kind"].Value == "mask.with")
+            rules.Add((RuleKind.Mask, new(key, columns), Mask((_, _) => stars)));
+        else
+            rules.Add((RuleKind.Truncate, new(key, columns), Truncate(stars.Length)));
     }
 }

@@ -15,9 +15,9 @@ internal static class Names
     /// <summary>
     /// Replaces the characters that Avro forbids: with an underscore, or in <c>avro_unicode</c> with their code, as in <c>_u002d</c>.
     /// </summary>
-    public static string Adjust(string name, string mode, bool allowsDots)
+    public static string Adjust(string name, NameMode mode, bool allowsDots)
     {
-        if (mode == "none")
+        if (mode == NameMode.None)
             return name;
         StringBuilder adjusted = new();
         foreach (char c in name)
@@ -25,7 +25,7 @@ internal static class Names
             bool isFirst = adjusted.Length == 0;
             if (char.IsAsciiLetter(c) || (!isFirst && (char.IsAsciiDigit(c) || (c == '.' && allowsDots))))
                 adjusted.Append(c);
-            else if (mode == "avro")
+            else if (mode == NameMode.Avro)
                 adjusted.Append(char.IsAsciiDigit(c) ? $"_{c}" : "_");
             else
                 adjusted.Append(Invariant($"_u{(c < 0x100 ? "00" : "")}{(int)c:x}"));

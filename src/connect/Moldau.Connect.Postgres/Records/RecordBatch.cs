@@ -35,8 +35,6 @@ internal sealed class RecordBatch
 
     private readonly Settings settings;
     private readonly TimeProvider time;
-    private readonly string database;
-    private readonly int recordsMax;
     private readonly Header[] headers = [];
     private readonly Schema messageSchema;
     private readonly Func<byte[], object> encode;
@@ -44,11 +42,11 @@ internal sealed class RecordBatch
 
     public RecordBatch(Settings settings, ITaskContext context)
     {
-        (this.settings, time) = (settings, context.Time);
-        (database, recordsMax) = (settings.Config.GetString("database.dbname"), settings.Config.GetInt("max.batch.size"));
-        (Schema content, encode) = TypeMap.Binary(settings.Config.GetString("binary.handling.mode"));
+        this.settings = settings;
+        time = context.Time;
+        (Schema content, encode) = TypeMap.Binary(settings.Values.Binary);
         messageSchema = EventSchemas.Message(content);
-        if (settings.Config.GetBoolean("extended.headers.enabled"))
+        if (settings.HasContextHeaders)
         {
             headers =
             [
@@ -65,9 +63,19 @@ internal sealed class RecordBatch
     /// <summary>Gets or sets how many bytes PostgreSQL has sent for this batch.</summary>
     public long Bytes { get; set; }
 
-    public bool IsFull => Records.Count >= recordsMax || Bytes >= BytesMax;
+    public bool IsFull => Records.Count >= settings.BatchRecords || Bytes >= BytesMax;
 
-    private Stamp Now => Stamp.Now(time) is var us && us / 1000 != now.UnixUs / 1000 ? now = new(us) : now;
+    // The records of one millisecond share a stamp.
+    private Stamp Now
+    {
+        get
+        {
+            long unixUs = Stamp.Now(time);
+            if (unixUs / 1000 != now.UnixUs / 1000)
+                now = new(unixUs);
+            return now;
+        }
+    }
 
     public void Clear()
     {
@@ -75,33 +83,13 @@ internal sealed class RecordBatch
         Bytes = 0;
     }
 
-    public Struct Source(TableLayout? table, Provenance from, long lsn, string? snapshot = null)
-    {
-        string sequence = from.LastCommit is { } commit
-            ? string.Create(CultureInfo.InvariantCulture, $"[\"{commit}\",\"{lsn}\"]")
-            : string.Create(CultureInfo.InvariantCulture, $"[null,\"{lsn}\"]");
-        return new(
-            EventSchemas.Source,
-            [
-                EventSchemas.DebeziumVersion,
-                "postgresql",
-                settings.Prefix,
-                from.Time.Ms,
-                snapshot,
-                database,
-                sequence,
-                from.Time.Us,
-                from.Time.Ns,
-                table?.SchemaName ?? "",
-                table?.Name ?? "",
-                from.TxId,
-                lsn,
-                null,
-                from.Origin,
-                from.OriginLsn,
-            ]
-        );
-    }
+    public Struct Source(TableLayout? table, Provenance from, long lsn, string? snapshot = null) =>
+        Source(table, from, Sequence(from.LastCommit, lsn), lsn, snapshot);
+
+    /// <summary>Returns the source of a chunk's rows. They belong to no transaction, and have no LSN of their own.</summary>
+    /// <param name="lastCommit">The position of the stream.</param>
+    public Struct IncrementalSource(TableLayout table, long lastCommit) =>
+        Source(table, new(Now, null, lastCommit), Sequence(lastCommit, lastCommit), null, "incremental");
 
     public Struct Envelope(TableLayout table, string operation, Struct? before, Struct? after, Struct source, Struct? block = null)
     {
@@ -109,11 +97,11 @@ internal sealed class RecordBatch
         return new(table.EnvelopeSchema, [before, after, source, block, operation, stamp.Ms, stamp.Us, stamp.Ns]);
     }
 
-    /// <summary>Adds a change of a table, or a tombstone.</summary>
+    /// <summary>Returns a change of a table, or a tombstone.</summary>
     /// <param name="position">The position, or null for a record that is not the last of its event.</param>
     /// <param name="otherKey">The header that names the other key, if the key has changed.</param>
-    public void AddChange(TableLayout table, Position? position, Struct? key, Struct? envelope, Header? otherKey = null) =>
-        Add(table.Topic, position, key, envelope, otherKey is { } header ? [header, .. headers] : headers);
+    public SourceRecord Change(TableLayout table, Position? position, Struct? key, Struct? envelope, Header? otherKey = null) =>
+        Record(table.Topic, position, key, envelope, otherKey is { } header ? [header, .. headers] : headers);
 
     public void AddMessage(Position position, string prefix, byte[] content, Struct source, Struct? block)
     {
@@ -138,15 +126,51 @@ internal sealed class RecordBatch
         );
 
     public void Add(string topic, Position? position, Struct? key, Struct? value, Header[] recordHeaders, int? partition = null) =>
-        Records.Add(
-            new(settings.Partition, position, topic)
-            {
-                Partition = partition,
-                KeySchema = key?.Schema,
-                Key = key,
-                ValueSchema = value?.Schema,
-                Value = value,
-                Headers = recordHeaders,
-            }
+        Records.Add(Record(topic, position, key, value, recordHeaders, partition));
+
+    private static string Sequence(long? lastCommit, long lsn) =>
+        lastCommit is { } commit
+            ? string.Create(CultureInfo.InvariantCulture, $"[\"{commit}\",\"{lsn}\"]")
+            : string.Create(CultureInfo.InvariantCulture, $"[null,\"{lsn}\"]");
+
+    private Struct Source(TableLayout? table, Provenance from, string sequence, long? lsn, string? snapshot) =>
+        new(
+            EventSchemas.Source,
+            [
+                EventSchemas.DebeziumVersion,
+                "postgresql",
+                settings.Prefix,
+                from.Time.Ms,
+                snapshot,
+                settings.Connection.Database,
+                sequence,
+                from.Time.Us,
+                from.Time.Ns,
+                table?.Target.Schema ?? "",
+                table?.Target.Name ?? "",
+                from.TxId,
+                lsn,
+                null,
+                from.Origin,
+                from.OriginLsn,
+            ]
         );
+
+    private SourceRecord Record(
+        string topic,
+        Position? position,
+        Struct? key,
+        Struct? value,
+        Header[] recordHeaders,
+        int? partition = null
+    ) =>
+        new(settings.Partition, position, topic)
+        {
+            Partition = partition,
+            KeySchema = key?.Schema,
+            Key = key,
+            ValueSchema = value?.Schema,
+            Value = value,
+            Headers = recordHeaders,
+        };
 }

@@ -15,7 +15,8 @@ internal sealed class TransactionTally(string topic)
     public void Begin(RecordBatch batch, Position position, Stamp time)
     {
         counts.Clear();
-        (total, txId) = (0, position.TxId);
+        total = 0;
+        txId = position.TxId;
         Add(batch, position, "BEGIN", position.Lsn, null, null, time);
     }
 

@@ -1,123 +1,101 @@
-using Microsoft.Extensions.Logging;
-
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Represents a column, as the catalog or the stream describes it.</summary>
 /// <param name="Modifier">The <c>atttypmod</c>, which holds a length, precision or scale, or -1.</param>
 /// <param name="Default">The expression of the default, or null.</param>
-internal sealed record Column(string Name, SqlType Type, int Modifier, bool IsRequired, string? Default);
+internal sealed record Column(string Name, SqlType Type, int Modifier, bool IsRequired, string? Default)
+{
+    /// <summary>Gets the number of the column in the catalog, or 0 if the catalog has no column of this name any more.</summary>
+    public int Number { get; init; }
 
-/// <summary>Represents a table as the stream describes it: with the columns that it had at that point of the WAL.</summary>
-/// <param name="HasPrimaryIdentity">Whether the replica identity is the primary key.</param>
-internal sealed record Relation(
-    long Oid,
-    string Schema,
-    string Name,
-    bool HasPrimaryIdentity,
-    bool HasFullIdentity,
-    IReadOnlyList<(string Name, long Type, int Modifier, bool IsIdentity)> Columns
-);
+    public Generated Generated { get; init; }
+}
+
+/// <summary>Represents a column as the stream describes it.</summary>
+/// <param name="IsIdentity">Whether it belongs to the replica identity.</param>
+internal sealed record SentColumn(string Name, long Type, int Modifier, bool IsIdentity);
+
+/// <summary>Represents a table as the stream describes it: with the name and the columns that it had at that point of the WAL.</summary>
+internal sealed record Relation(long Oid, string Schema, string Name, IdentityKind Identity, IReadOnlyList<SentColumn> Columns)
+{
+    public string FullName => $"{Schema}.{Name}";
+
+    /// <summary>Gets the columns that an old row has, or none if it has all.</summary>
+    public string[] IdentityColumns =>
+        [.. Columns.Where(column => column.IsIdentity && Identity != IdentityKind.Full).Select(static column => column.Name)];
+}
 
 /// <summary>Reads what records need from the system catalog: types, defaults, NOT NULL and keys.</summary>
-internal sealed class Catalog
+internal sealed class Catalog(Database database, LayoutRules rules)
 {
     private readonly Dictionary<long, SqlType> types = [];
-    private readonly Database database;
-    private readonly LayoutRules rules;
-
-    private Catalog(Database database, Settings settings, LayoutRules rules, IReadOnlyList<Table> tables)
-    {
-        (this.database, this.rules, Tables) = (database, rules, tables);
-        Captured = [.. tables.Where(table => settings.Captures(table.Schema, table.Name))];
-    }
-
-    /// <summary>Gets the tables that existed when this instance was created.</summary>
-    public IReadOnlyList<Table> Tables { get; }
-
-    public IReadOnlyList<Table> Captured { get; }
-
-    public static async Task<Catalog> ReadAsync(Database database, Settings settings, ILogger logger, CancellationToken cancellation)
-    {
-        long moneyScale = Database.Number((await database.QueryAsync("SELECT scale(0::money::numeric)", cancellation))[0][0]);
-        LayoutRules rules = new(settings, new(settings, (int)moneyScale), logger);
-        return new(database, settings, rules, await Table.ReadAllAsync(database, cancellation));
-    }
-
-    /// <summary>Returns the warnings of the configuration, given the tables that exist.</summary>
-    public async Task<List<ConfigProblem>> FindWarningsAsync(CancellationToken cancellation)
-    {
-        List<TableLayout> layouts = [];
-        // Describing the tables also logs the columns that are left out, before any record is written.
-        foreach (Table table in Captured)
-            layouts.Add(await DescribeAsync(table, cancellation));
-        Settings settings = rules.Settings;
-        return [.. settings.Warnings, .. UnmatchedPatterns.Find(Tables, layouts, settings), .. NullDefaults.Find(layouts, settings)];
-    }
 
     /// <summary>Makes the next description read its types again, after an enum has got a label.</summary>
     public void ForgetTypes() => types.Clear();
 
+    /// <summary>Describes a table with all its columns.</summary>
     public async Task<TableLayout> DescribeAsync(Table table, CancellationToken cancellation) =>
-        new(rules, table.Schema, table.Name, await ColumnsAsync(table.Oid, cancellation), await KeyAsync(table.Oid, cancellation));
+        new(rules, Target.Of(table), await ColumnsAsync(table.Oid, cancellation), table.Key);
 
     /// <summary>
-    /// Describes a table of the stream. The catalog may be newer than the change, so it only adds what the stream does not say.
+    /// Returns the columns of a table in the stream. The catalog may be newer than the change, so it only adds what the stream does not say.
     /// </summary>
-    public async Task<TableLayout> DescribeAsync(Relation relation, CancellationToken cancellation)
+    /// <param name="present">The columns that the table has now.</param>
+    public async Task<List<Column>> ColumnsAsync(Relation relation, IReadOnlyList<Column> present, CancellationToken cancellation)
     {
-        Dictionary<string, Column> present = (await ColumnsAsync(relation.Oid, cancellation)).ToDictionary(static column => column.Name);
+        Dictionary<string, Column> byName = present.ToDictionary(static column => column.Name);
+        string[] identity = relation.IdentityColumns;
         List<Column> columns = [];
-        foreach ((string name, long type, int modifier, bool isIdentity) in relation.Columns)
+        foreach (SentColumn sent in relation.Columns)
         {
-            Column? now = present.GetValueOrDefault(name);
-            bool isRequired = now?.IsRequired ?? (isIdentity && !relation.HasFullIdentity);
-            columns.Add(new(name, await TypeAsync(type, cancellation), modifier, isRequired, now?.Default));
+            Column? now = byName.GetValueOrDefault(sent.Name);
+            bool isRequired = now?.IsRequired ?? identity.Contains(sent.Name);
+            SqlType type = await TypeAsync(sent.Type, cancellation);
+            columns.Add(new(sent.Name, type, sent.Modifier, isRequired, now?.Default) { Number = now?.Number ?? 0 });
         }
-        string[] key = await KeyAsync(relation.Oid, cancellation);
-        string[] identity =
-        [
-            .. relation.Columns.Where(column => column.IsIdentity && !relation.HasFullIdentity).Select(static c => c.Name),
-        ];
-        bool isCurrent =
-            relation.HasPrimaryIdentity && identity.Length > 0
-                ? key.ToHashSet().SetEquals(identity)
-                : key.Length > 0 && key.All(name => columns.Exists(column => column.Name == name));
-        TableLayout layout = new(rules, relation.Schema, relation.Name, columns, isCurrent ? key : identity);
-        if (identity.Length > 0)
-            layout.WarnOfKeyOutside(identity);
-        return layout;
+        return columns;
     }
 
-    private async Task<List<Column>> ColumnsAsync(long table, CancellationToken cancellation)
+    public async Task<List<Column>> ColumnsAsync(long table, CancellationToken cancellation)
     {
         string query = Invariant(
             $"""
-            SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull, CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, adrelid) END
+            SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull, CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, adrelid) END,
+              attnum, attgenerated
             FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
             WHERE attrelid = {table} AND attnum > 0 AND NOT attisdropped ORDER BY attnum
             """
         );
         List<Column> columns = [];
         foreach (string?[] row in await database.QueryAsync(query, cancellation))
+        {
+            SqlType type = await TypeAsync(Database.Number(row[1]), cancellation);
             columns.Add(
-                new(row[0]!, await TypeAsync(Database.Number(row[1]), cancellation), (int)Database.Number(row[2]), row[3] == "t", row[4])
+                new(row[0]!, type, (int)Database.Number(row[2]), row[3] == "t", row[4])
+                {
+                    Number = (int)Database.Number(row[5]),
+                    Generated = Table.GeneratedOf(row[6]),
+                }
             );
+        }
         return columns;
     }
 
-    // Without a primary key, Debezium takes the first unique index that has no expression.
-    private async Task<string[]> KeyAsync(long table, CancellationToken cancellation)
+    /// <summary>Returns the key of a table. Without a primary key, Debezium takes the first unique index that has no expression.</summary>
+    /// <returns>The columns, and whether they tell all rows apart, which a partial index or a NULL prevents.</returns>
+    public async Task<(string[] Columns, bool IsTotal)> KeyAsync(long table, CancellationToken cancellation)
     {
         string query = Invariant(
             $"""
-            SELECT attname FROM (
-              SELECT indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+            SELECT attname, attnotnull AND indpred IS NULL AND indisvalid FROM (
+              SELECT indkey, indnkeyatts, indpred, indisvalid FROM pg_index JOIN pg_class c ON c.oid = indexrelid
               WHERE indrelid = {table} AND indisunique AND indexprs IS NULL ORDER BY indisprimary DESC, relname LIMIT 1
             ) i, unnest(indkey) WITH ORDINALITY k(number, place) JOIN pg_attribute ON attrelid = {table} AND attnum = number
             WHERE place <= indnkeyatts ORDER BY place
             """
         );
-        return [.. (await database.QueryAsync(query, cancellation)).Select(static row => row[0]!)];
+        List<string?[]> rows = await database.QueryAsync(query, cancellation);
+        return ([.. rows.Select(static row => row[0]!)], rows.Count > 0 && rows.TrueForAll(static row => row[1] == "t"));
     }
 
     private async Task<SqlType> TypeAsync(long oid, CancellationToken cancellation)
@@ -132,7 +110,7 @@ internal sealed class Catalog
         );
         List<string?[]> rows = await database.QueryAsync(query, cancellation);
         // A type that has been dropped since the change still has its text.
-        return types[oid] = rows.FirstOrDefault() switch
+        SqlType type = rows.FirstOrDefault() switch
         {
             null => new("text"),
             [var name, "d", var parent, var modifier, ..] => new(name!)
@@ -144,5 +122,7 @@ internal sealed class Catalog
             [var name, .., not "0" and var element, _] => new(name!) { Element = await TypeAsync(Database.Number(element), cancellation) },
             var row => new(row[0]!),
         };
+        types[oid] = type;
+        return type;
     }
 }

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Net.Security;
 using System.Net.Sockets;
 using Npgsql;
 using Npgsql.Replication;
@@ -10,6 +11,15 @@ namespace Moldau.Connect.Postgres;
 /// <summary>Represents a connection for SQL. All values are read as text, so Npgsql needs to know no types.</summary>
 internal sealed class Database : IAsyncDisposable
 {
+    /// <summary>The expression for the end of the WAL that a stream can reach: what is flushed, or on a standby what is replayed.</summary>
+    public const string CurrentLsn = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
+
+    /// <summary>Begins a transaction for reading rows. Row-level security makes a query fail in it, instead of leaving out rows.</summary>
+    public const string BeginReading = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL row_security = off";
+
+    /// <summary>Bounds a transaction's wait for locks. The application's statements queue behind a waiting lock, and the stream waits too.</summary>
+    public const string LimitLockWait = "SET LOCAL lock_timeout = '200ms'";
+
     // The parsers of values expect these formats. A snapshot may take hours, and waits while Kafka does. A warning reports
     // changes that the stream has skipped.
     private const string SessionOptions =
@@ -17,21 +27,26 @@ internal sealed class Database : IAsyncDisposable
         + "-c standard_conforming_strings=on -c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c client_min_messages=warning";
 
     private readonly string connectionString;
+    private readonly SslStreamCertificateContext? certificate;
     private readonly NpgsqlDataSource source;
     private readonly NpgsqlConnection connection;
 
-    private Database(string connectionString)
+    private Database(string connectionString, SslStreamCertificateContext? certificate)
     {
         this.connectionString = connectionString;
-        source = new NpgsqlSlimDataSourceBuilder(connectionString).EnableTransportSecurity().Build();
+        this.certificate = certificate;
+        source = new NpgsqlSlimDataSourceBuilder(connectionString)
+            .EnableTransportSecurity()
+            .UseSslClientAuthenticationOptionsCallback(Authenticate)
+            .Build();
         connection = source.CreateConnection();
     }
 
     public int MajorVersion => connection.PostgreSqlVersion.Major;
 
-    public static async Task<Database> OpenAsync(Settings settings, IConnectorContext context, CancellationToken cancellation)
+    public static async Task<Database> OpenAsync(ConnectionSettings settings, IConnectorContext context, CancellationToken cancellation)
     {
-        Database database = new(ConnectionString(settings, context));
+        Database database = new(ConnectionString(settings, context), ClientCertificate.Load(settings, context));
         try
         {
             await database.connection.OpenAsync(cancellation);
@@ -39,7 +54,7 @@ internal sealed class Database : IAsyncDisposable
                 throw new ConnectException(
                     $"The server is PostgreSQL {database.MajorVersion}. Change data capture needs version 12 or later."
                 );
-            if (settings.Text("database.initial.statements") is { } statements)
+            if (settings.InitialStatements is { } statements)
                 await database.ExecuteAsync(statements, cancellation);
             return database;
         }
@@ -65,9 +80,18 @@ internal sealed class Database : IAsyncDisposable
             _ => null,
         };
 
+    /// <summary>Returns whether a failure leaves the connection usable, so that it need not stop the other tables.</summary>
+    public static bool ConcernsStatement(PostgresException failure) => failure.InvariantSeverity == "ERROR";
+
+    // Npgsql's own message goes on with a note that it has removed the details.
+    public static string TextOf(PostgresException failure) => $"PostgreSQL: {failure.SqlState}: {failure.MessageText}";
+
     public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>Returns the OIDs of tables as an array in SQL.</summary>
+    public static string Oids(IEnumerable<Table> tables) => $"'{{{string.Join(',', tables.Select(static table => table.Oid))}}}'::oid[]";
 
     public static long Number(string? text) => long.Parse(text!, CultureInfo.InvariantCulture);
 
@@ -80,6 +104,7 @@ internal sealed class Database : IAsyncDisposable
         LogicalReplicationConnection replication = new(connectionString);
         try
         {
+            NpgsqlInternals.ConnectionOf(replication).SslClientAuthenticationOptionsCallback = Authenticate;
             await replication.Open(cancellation);
             return replication;
         }
@@ -91,14 +116,55 @@ internal sealed class Database : IAsyncDisposable
     }
 
     /// <summary>Returns the rows of a query. A boolean is <c>t</c> or <c>f</c>.</summary>
-    public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken cancellation)
+    public async Task<List<string?[]>> QueryAsync(string sql, CancellationToken cancellation) =>
+        (await QueryAsync(sql, long.MaxValue, cancellation)).Rows;
+
+    /// <summary>Returns the first rows of a query, until they have a number of characters, and whether there are more.</summary>
+    public async Task<(List<string?[]> Rows, bool IsCut)> QueryAsync(string sql, long charactersMax, CancellationToken cancellation)
     {
         await using NpgsqlCommand command = new(sql, connection) { AllResultTypesAreUnknown = true };
         await using NpgsqlDataReader reader = await command.ExecuteReaderAsync(cancellation);
         List<string?[]> rows = [];
+        long characters = 0;
         while (await reader.ReadAsync(cancellation))
-            rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(i => reader.IsDBNull(i) ? null : reader.GetString(i))]);
-        return rows;
+        {
+            if (characters >= charactersMax)
+                return (rows, true);
+            var row = new string?[reader.FieldCount];
+            for (int i = 0; i < row.Length; i++)
+            {
+                row[i] = reader.IsDBNull(i) ? null : reader.GetString(i);
+                characters += row[i]?.Length ?? 0;
+            }
+            rows.Add(row);
+        }
+        return (rows, false);
+    }
+
+    /// <summary>Runs a statement on a table in a transaction of its own, with <see cref="LimitLockWait"/> and without row-level security.</summary>
+    public async Task<List<string?[]>> QueryBrieflyAsync(string sql, CancellationToken cancellation)
+    {
+        try
+        {
+            return await QueryAsync($"BEGIN; {LimitLockWait}; SET LOCAL row_security = off; {sql}; COMMIT", cancellation);
+        }
+        catch (PostgresException failure) when (ConcernsStatement(failure))
+        {
+            await ExecuteAsync("ROLLBACK", cancellation);
+            throw;
+        }
+    }
+
+    /// <summary>Returns the first value of a query, or null if it has no row.</summary>
+    public async Task<string?> ScalarAsync(string sql, CancellationToken cancellation) =>
+        (await QueryAsync(sql, cancellation)).FirstOrDefault()?[0];
+
+    /// <summary>Returns the names of a query's columns.</summary>
+    public async Task<string[]> ColumnNamesAsync(string sql, CancellationToken cancellation)
+    {
+        await using NpgsqlCommand command = new(sql, connection) { AllResultTypesAreUnknown = true };
+        await using NpgsqlDataReader reader = await command.ExecuteReaderAsync(cancellation);
+        return [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetName)];
     }
 
     public async Task ExecuteAsync(string sql, CancellationToken cancellation)
@@ -107,16 +173,11 @@ internal sealed class Database : IAsyncDisposable
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
-    /// <summary>Returns the end of the WAL, or on a standby how far it is replayed.</summary>
     public async Task<long> CurrentLsnAsync(CancellationToken cancellation) =>
-        Lsn(
-            (
-                await QueryAsync(
-                    "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END",
-                    cancellation
-                )
-            )[0][0]!
-        );
+        Lsn((await ScalarAsync($"SELECT {CurrentLsn}", cancellation))!);
+
+    public async Task<bool> IsStandbyAsync(CancellationToken cancellation) =>
+        await ScalarAsync("SELECT pg_is_in_recovery()", cancellation) == "t";
 
     /// <summary>Starts to copy the result of a query, in the text format of <c>COPY</c>.</summary>
     public async Task<Stream> CopyAsync(string query, CancellationToken cancellation) =>
@@ -135,33 +196,19 @@ internal sealed class Database : IAsyncDisposable
         await source.DisposeAsync();
     }
 
-    // Npgsql's own message goes on with a note that it has removed the details.
-    private static string TextOf(PostgresException failure) => $"PostgreSQL: {failure.SqlState}: {failure.MessageText}";
-
-    private static string ConnectionString(Settings settings, IConnectorContext context)
-    {
-        ConnectConfig config = settings.Config;
-        return new NpgsqlConnectionStringBuilder("Server Compatibility Mode=NoTypeLoading")
+    private static string ConnectionString(ConnectionSettings settings, IConnectorContext context) =>
+        new NpgsqlConnectionStringBuilder("Server Compatibility Mode=NoTypeLoading")
         {
-            Host =
-                config.GetString("database.hostname") is var host && !host.Contains(',', StringComparison.Ordinal)
-                    ? host
-                    : throw new ConfigException("database.hostname", "must be one host, because a replication slot belongs to one server"),
-            Port = config.GetInt("database.port"),
-            Username = config.GetString("database.user"),
-            Password = settings.Text("database.password"),
-            Database = config.GetString("database.dbname"),
-            SslMode = Enum.Parse<SslMode>(
-                config.GetString("database.sslmode").Replace("-", "", StringComparison.Ordinal),
-                ignoreCase: true
-            ),
-            RootCertificate = File("database.sslrootcert"),
-            SslCertificate = File("database.sslcert"),
-            SslKey = File("database.sslkey"),
-            SslPassword = settings.Text("database.sslpassword"),
+            Host = settings.Host,
+            Port = settings.Port,
+            Username = settings.User,
+            Password = settings.Password,
+            Database = settings.Database,
+            SslMode = settings.SslMode,
+            RootCertificate = settings.RootCertificateFile is { } path ? context.AllowedPath(path) : null,
             GssEncryptionMode = GssEncryptionMode.Disable,
-            TcpKeepAlive = config.GetBoolean("database.tcpKeepAlive"),
-            CommandTimeout = (int)Math.Ceiling(config.GetInt("database.query.timeout.ms") / 1000.0),
+            TcpKeepAlive = settings.HasKeepAlive,
+            CommandTimeout = (int)Math.Ceiling(settings.QueryTimeout.TotalSeconds),
             // A task that stops does not wait for the server's answer to a cancellation.
             CancellationTimeout = -1,
             ApplicationName = $"Moldau Connect {context.ConnectorName}",
@@ -171,6 +218,5 @@ internal sealed class Database : IAsyncDisposable
             Enlist = false,
         }.ConnectionString;
 
-        string? File(string key) => settings.Text(key) is { } path ? context.AllowedPath(path) : null;
-    }
+    private void Authenticate(SslClientAuthenticationOptions options) => options.ClientCertificateContext = certificate;
 }

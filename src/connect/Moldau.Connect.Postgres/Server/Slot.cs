@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Npgsql.Replication;
-using Npgsql.Replication.Internal;
 using Npgsql.Replication.PgOutput;
 
 namespace Moldau.Connect.Postgres;
@@ -10,6 +9,10 @@ namespace Moldau.Connect.Postgres;
 /// <remarks>PostgreSQL does not refuse a start before the slot's confirmed position: it skips to that position without a word.</remarks>
 internal sealed class Slot(Database database, Settings settings, IConnectorContext context)
 {
+    private static readonly TimeSpan WaitInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReleasePause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ReleaseMax = TimeSpan.FromSeconds(10);
+
     private WalIdentity? wal;
     private long walEnd;
     private long? confirmed;
@@ -18,7 +21,7 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
     /// <summary>Gets the earliest position from which the slot can stream.</summary>
     public Position Position => new(wal, confirmed ?? 0) { IsInitial = true };
 
-    private string Name => settings.SlotName;
+    private string Name => settings.Slot.Name;
 
     private string Row => $"FROM pg_replication_slots WHERE slot_name = {Database.Literal(Name)}";
 
@@ -27,7 +30,8 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
     public async Task InspectAsync(LogicalReplicationConnection replication, CancellationToken cancellation)
     {
         ReplicationSystemIdentification system = await replication.IdentifySystem(cancellation);
-        (wal, walEnd) = (new(system.SystemId, system.Timeline), (long)(ulong)system.XLogPos);
+        wal = new(system.SystemId, system.Timeline);
+        walEnd = (long)(ulong)system.XLogPos;
         const string query =
             "SELECT database, plugin, active_pid, confirmed_flush_lsn, restart_lsn IS NULL OR to_jsonb(s) ->> 'wal_status' = 'lost' ";
         if (
@@ -54,7 +58,8 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
             throw new RetriableException(
                 $"The replication slot {Name} is in use by the server process {pid}. Each connector needs its own slot.name."
             );
-        (confirmed, isLost) = (lsn is null ? 0 : Database.Lsn(lsn), lost == "t");
+        confirmed = lsn is null ? 0 : Database.Lsn(lsn);
+        isLost = lost == "t";
     }
 
     /// <summary>Returns a warning if the slot exists, unless this connector is reading it.</summary>
@@ -95,43 +100,49 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
     /// <summary>Returns if the configuration says how to continue after a gap.</summary>
     public void AcceptOrRefuse(string gap, Position position)
     {
-        // An upgrade of PostgreSQL also makes another system, so an explicit trust_slot accepts one.
-        bool isSameSystem = position.Wal is not { } known || known.SystemId == wal!.SystemId;
-        string strategy = settings.Config.GetString("offset.mismatch.strategy");
-        string setting =
-            settings.SnapshotMode is "when_needed" or "always" ? $"snapshot.mode={settings.SnapshotMode}"
-            : strategy == "trust_slot" || (strategy == "trust_greater_lsn" && isSameSystem) ? $"offset.mismatch.strategy={strategy}"
-            : settings.DropsSlotOnStop && isSameSystem ? "slot.drop.on.stop"
-            : throw new ConnectException(
-                $"The connector cannot continue without a gap: {gap}. If the address is wrong, correct it. To read the tables again, "
-                    + $"stop the connector, send DELETE /connectors/{context.ConnectorName}/offsets and resume it; "
-                    + "rows that were deleted meanwhile stay in the topics. "
-                    + "To continue without the missing changes, set offset.mismatch.strategy=trust_slot for one start."
+        string setting = FindAcceptance(isSameSystem: position.Wal is not { } known || known.SystemId == wal!.SystemId)
+            ?? throw new ConnectException(
+                $"The connector cannot continue without a gap: {gap}. If the address is wrong, correct it. To continue at the slot and "
+                    + "read the tables again meanwhile, set offset.mismatch.strategy=trust_slot for one start. To begin again with a "
+                    + $"snapshot, stop the connector, send DELETE /connectors/{context.ConnectorName}/offsets and resume it. "
+                    + "Rows that were deleted meanwhile stay in the topics."
             );
         context.Logger.GapAccepted(gap, setting);
     }
 
     /// <summary>Creates the slot unless a usable one exists.</summary>
+    /// <param name="reportWait">Is told what the creation waits for, and null at its end.</param>
     /// <returns>The name of a snapshot that ends exactly where a new slot begins. It is valid until the connection is used again.</returns>
-    public async Task<string?> CreateIfUnusableAsync(LogicalReplicationConnection replication, CancellationToken cancellation)
+    public async Task<string?> CreateIfUnusableAsync(
+        LogicalReplicationConnection replication,
+        Action<string?> reportWait,
+        CancellationToken cancellation
+    )
     {
-        if (settings.Config.GetBoolean("slot.failover"))
-            await WarnWithoutFailoverAsync(cancellation);
+        bool hasFailover = settings.Slot.HasFailover && await CanFailOverAsync(cancellation);
         if (isLost)
             await replication.DropReplicationSlot(Database.Identifier(Name), cancellationToken: cancellation);
         else if (confirmed is not null)
             return null;
         context.Logger.CreatingSlot(Name);
-        // Npgsql has no parameter for this option, which follows the decoder's name in the command.
-        string options = settings.Config.GetBoolean("slot.failover") && database.MajorVersion >= 17 ? " (FAILOVER true)" : "";
         replication.CommandTimeout = Timeout.InfiniteTimeSpan;
-        ReplicationSlotOptions created = await replication.CreateLogicalReplicationSlot(
-            Database.Identifier(Name),
-            "pgoutput" + options,
-            cancellationToken: cancellation
-        );
+        // A snapshot is exported by default.
+        string command = $"CREATE_REPLICATION_SLOT {Database.Identifier(Name)} LOGICAL pgoutput{(hasFailover ? " (FAILOVER true)" : "")}";
+        Task<ReplicationSlotOptions> creating = NpgsqlInternals.CreateSlotAsync(replication, command, cancellation);
+        while (await Task.WhenAny(creating, Task.Delay(WaitInterval, context.Time, CancellationToken.None)) != creating)
+            reportWait(await DescribeWaitAsync(cancellation));
+        ReplicationSlotOptions created = await creating;
+        reportWait(null);
         confirmed = (long)(ulong)created.ConsistentPoint;
         return new PgOutputReplicationSlot(created).SnapshotName;
+    }
+
+    /// <summary>Waits until the server has noticed that this connector has left the slot.</summary>
+    public async Task AwaitReleaseAsync(CancellationToken cancellation)
+    {
+        long began = context.Time.GetTimestamp();
+        while (await database.ScalarAsync($"SELECT active {Row}", cancellation) == "t" && context.Time.GetElapsedTime(began) < ReleaseMax)
+            await Task.Delay(ReleasePause, context.Time, cancellation);
     }
 
     /// <summary>Returns how much WAL the server keeps for the slot.</summary>
@@ -154,12 +165,44 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
         }
     }
 
-    private async Task WarnWithoutFailoverAsync(CancellationToken cancellation)
+    // Returns the setting that accepts a gap. An upgrade of PostgreSQL also makes another system, so an explicit trust_slot accepts one.
+    private string? FindAcceptance(bool isSameSystem) =>
+        settings switch
+        {
+            { Snapshot.Mode: SnapshotMode.WhenNeeded } => "snapshot.mode=when_needed",
+            { Snapshot.Mode: SnapshotMode.Always } => "snapshot.mode=always",
+            { Slot.OnMismatch: MismatchStrategy.TrustSlot } => "offset.mismatch.strategy=trust_slot",
+            { Slot.OnMismatch: MismatchStrategy.TrustGreaterLsn } when isSameSystem => "offset.mismatch.strategy=trust_greater_lsn",
+            { Slot.IsDroppedOnStop: true } when isSameSystem => "slot.drop.on.stop",
+            _ => null,
+        };
+
+    private async Task<bool> CanFailOverAsync(CancellationToken cancellation)
     {
+        string? cause = null;
         if (database.MajorVersion < 17)
-            context.Logger.NotInEffect("slot.failover", "it needs PostgreSQL 17");
-        else if (!isLost && await database.QueryAsync($"SELECT failover {Row}", cancellation) is [["f"]])
-            context.Logger.NotInEffect("slot.failover", $"the slot {Name} was created without it");
+            cause = "it needs PostgreSQL 17";
+        else if (await database.IsStandbyAsync(cancellation))
+            cause = "the server is a standby";
+        else if (!isLost && await database.ScalarAsync($"SELECT failover {Row}", cancellation) == "f")
+            cause = $"the slot {Name} was created without it";
+        if (cause is not null)
+            context.Logger.NotInEffect("slot.failover", cause);
+        return cause is null;
+    }
+
+    private async Task<string> DescribeWaitAsync(CancellationToken cancellation)
+    {
+        string wait = $"PostgreSQL creates the replication slot {Name} only after the open transactions have ended.";
+        if (await database.IsStandbyAsync(cancellation))
+            return $"{wait} If the primary is quiet, run SELECT pg_log_standby_snapshot() there.";
+        string? blockers = await database.ScalarAsync($"SELECT array_to_string(pg_blocking_pids(active_pid), ', ') {Row}", cancellation);
+        return blockers switch
+        {
+            null or "" => wait,
+            "0" => $"{wait} It waits for a prepared transaction: see pg_prepared_xacts.",
+            _ => $"{wait} It waits for the server process {blockers}: see pg_stat_activity.",
+        };
     }
 
     // A history has a line for each earlier timeline: its number, the LSN at which the next one branched off, and a reason.

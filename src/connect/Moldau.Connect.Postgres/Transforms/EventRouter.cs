@@ -7,26 +7,41 @@ namespace Moldau.Connect.Postgres;
 /// <summary>Turns the rows that are inserted into an outbox into the events that they describe.</summary>
 internal sealed class EventRouter
 {
+    public const string DefaultRouteColumn = "aggregatetype";
+
     private const string PlacementKey = "table.fields.additional.placement";
 
-    private readonly ConnectConfig config;
     private readonly ILogger logger;
     private readonly Transformation route;
     private readonly JsonExpansion? json;
-    private readonly (string Field, string Place, string Alias)[] additions;
-    private readonly string keyField;
-    private readonly string onUpdate;
+    private readonly Addition[] additions;
+    private readonly NamedColumn id;
+    private readonly NamedColumn key;
+    private readonly NamedColumn payload;
+    private readonly NamedColumn routedBy;
+    private readonly NamedColumn? timestamp;
+    private readonly NamedColumn? version;
+    private readonly OnUpdate onUpdate;
     private readonly bool ignoresMissing;
+    private readonly bool hasTombstones;
+    private readonly bool replacesNull;
     private readonly SchemaCache<Schema> envelopes = new(static schema => schema);
     private readonly HashSet<string> reported = [];
 
     public EventRouter(ConnectConfig config, ConnectPlugins plugins, ILogger logger)
     {
-        (this.config, this.logger) = (config, logger);
+        this.logger = logger;
         route = CreateRouter(config, plugins);
         additions = [.. config.GetList(PlacementKey).Select(ParseAddition)];
-        keyField = Renamed("table.field.event.key", "table.field.event.payload.id");
-        onUpdate = Renamed("table.op.invalid.behavior", "debezium.op.invalid.behavior");
+        id = NamedColumn.Require(config, "table.field.event.id");
+        key = new(config.Renamed("table.field.event.key", "table.field.event.payload.id"), "table.field.event.key");
+        payload = NamedColumn.Require(config, "table.field.event.payload");
+        routedBy = NamedColumn.Require(config, "route.by.field");
+        timestamp = NamedColumn.Find(config, "table.field.event.timestamp");
+        version = NamedColumn.Find(config, "table.field.event.schema.version");
+        onUpdate = ConfigValues.ModeOf<OnUpdate>(config.Renamed("table.op.invalid.behavior", "debezium.op.invalid.behavior"));
+        hasTombstones = config.GetBoolean("route.tombstone.on.empty.payload");
+        replacesNull = config.GetBoolean("replace.null.with.default");
         ignoresMissing = config.IsSet("table.field.additional.missing")
             ? config.GetString("table.field.additional.missing") == "ignore"
             : !config.GetBoolean("table.fields.additional.error.on.missing");
@@ -35,11 +50,23 @@ internal sealed class EventRouter
             json = new(
                 config.GetString("table.json.payload.null.behavior") != "ignore",
                 config.GetString("table.json.payload.empty.array.behavior") != "ignore",
-                config.GetString("field.name.adjustment.mode")
+                config.Mode<NameMode>("field.name.adjustment.mode")
             );
         }
+    }
 
-        string Renamed(string key, string oldKey) => (config.IsSet(key) ? null : config.GetStringOrNull(oldKey)) ?? config.GetString(key);
+    private enum OnUpdate
+    {
+        Warn,
+        Error,
+        Fatal,
+    }
+
+    private enum Place
+    {
+        Header,
+        Envelope,
+        Partition,
     }
 
     public static ConfigDef Keys { get; } =
@@ -71,10 +98,16 @@ internal sealed class EventRouter
             .Choose("table.json.payload.null.behavior", "ignore", ["ignore", "optional_bytes"], "What a member that is null becomes.")
             .Choose("table.json.payload.empty.array.behavior", "ignore", ["ignore", "optional_string"], "What an empty array becomes.")
             .Choose("field.name.adjustment.mode", "none", Names.Modes, "How names of members are made valid for Avro.")
-            .Define("route.by.field", ConfigType.String, "aggregatetype", "The column from which the topic is derived.")
+            .Define("route.by.field", ConfigType.String, DefaultRouteColumn, "The column from which the topic is derived.")
             .Define("route.topic.regex", ConfigType.String, "(?<routedByValue>.*)", "The expression that its value has to match.")
             .Define("route.topic.replacement", ConfigType.String, "outbox.event.${routedByValue}", "The topic.")
             .Define("route.tombstone.on.empty.payload", ConfigType.Boolean, "false", "Whether an empty payload gives a tombstone.")
+            .Define(
+                "replace.null.with.default",
+                ConfigType.Boolean,
+                "false",
+                "Whether a NULL becomes its column's default, as in Debezium."
+            )
             .Define("table.field.event.payload.id", ConfigType.String, null, "The old name of table.field.event.key.")
             .Choose("debezium.op.invalid.behavior", null, ["warn", "error", "fatal"], "The old name of table.op.invalid.behavior.")
             .Define(
@@ -116,85 +149,86 @@ internal sealed class EventRouter
         }
     }
 
-    private static (string, string, string) ParseAddition(string entry) =>
-        entry.Split(':', StringSplitOptions.TrimEntries) is { Length: 2 or 3 } parts
-        && parts[1].ToLowerInvariant() is ("header" or "envelope" or "partition") and var place
-            ? (parts[0], place, parts.ElementAtOrDefault(2) ?? parts[0])
-            : throw new ConfigException(PlacementKey, $"'{entry}' must be a column, a colon, and header, envelope or partition");
+    private static Addition ParseAddition(string entry)
+    {
+        string[] parts = entry.Split(':', StringSplitOptions.TrimEntries);
+        if (parts.Length is not (2 or 3) || parts[1].ToLowerInvariant() is not ("header" or "envelope" or "partition"))
+            throw new ConfigException(PlacementKey, $"'{entry}' must be a column, a colon, and header, envelope or partition");
+        return new(new(parts[0], PlacementKey), ConfigValues.ModeOf<Place>(parts[1]), parts.ElementAtOrDefault(2) ?? parts[0]);
+    }
 
-    private static Field Column(Struct row, string name, string key) =>
-        row.Schema.Field(name) ?? throw new DataException($"the outbox has no column '{name}'. Set {key}");
-
-    private Field Column(Struct row, string key) => Column(row, config.GetString(key), key);
+    private SchemaAndValue Read(Struct row, NamedColumn column)
+    {
+        Field field = row.Schema.Field(column.Name)
+            ?? throw new DataException($"the outbox has no column '{column.Name}'. Set {column.Key}");
+        return new(field.Schema, replacesNull ? row.Get(field) : row.Values[field.Index]);
+    }
 
     private void ReportUpdate(string topic)
     {
-        if (onUpdate == "fatal")
+        if (onUpdate == OnUpdate.Fatal)
             throw new DataException("a row of the outbox was updated, and table.op.invalid.behavior is fatal");
-        logger.OutboxUpdated(onUpdate == "error" ? LogLevel.Error : LogLevel.Warning, topic);
+        logger.OutboxUpdated(onUpdate == OnUpdate.Error ? LogLevel.Error : LogLevel.Warning, topic);
     }
 
     private ConnectRecord ToEvent(ConnectRecord record, Struct envelope, Struct row)
     {
-        (Field id, Field key) = (Column(row, "table.field.event.id"), Column(row, keyField, "table.field.event.key"));
-        string topic =
-            row.Get(Column(row, "route.by.field")) as string ?? throw new DataException("the column of route.by.field must hold a string");
-        (Schema? schema, object? value) = Payload(row, record.Topic);
-        bool isTombstone =
-            config.GetBoolean("route.tombstone.on.empty.payload")
-            && (value is null || (value is string text && string.IsNullOrWhiteSpace(text)));
-        if (Array.Exists(additions, static addition => addition.Place == "envelope"))
-            (schema, value) = Wrap(row, topic, schema!, value);
+        SchemaAndValue eventId = Read(row, id);
+        SchemaAndValue eventKey = Read(row, key);
+        string topic = Read(row, routedBy).Value as string ?? throw new DataException("the column of route.by.field must hold a string");
+        SchemaAndValue value = Payload(row, record.Topic);
+        if (hasTombstones && (value.Value is null || (value.Value is string text && string.IsNullOrWhiteSpace(text))))
+            value = default;
+        else if (Array.Exists(additions, static addition => addition.Place == Place.Envelope))
+            value = Wrap(row, topic, value);
         return record with
         {
             Topic = topic,
-            Partition = Placed(row, "partition")
-                .Select(static p =>
-                    p.Value is null or int ? (int?)p.Value : throw new DataException($"the column '{p.Key}' is not an integer")
-                )
-                .LastOrDefault(),
-            KeySchema = key.Schema,
-            Key = row.Get(key),
-            ValueSchema = isTombstone ? null : schema,
-            Value = isTombstone ? null : value,
+            Partition = Placed(row, Place.Partition).Select(PartitionOf).LastOrDefault(),
+            KeySchema = eventKey.Schema,
+            Key = eventKey.Value,
+            ValueSchema = value.Schema,
+            Value = value.Value,
             TimestampMs = Timestamp(row) ?? (long?)envelope.Get("ts_ms"),
-            Headers = [.. record.Headers, new("id", id.Schema, row.Get(id)), .. Placed(row, "header")],
+            Headers = [.. record.Headers, new("id", eventId.Schema, eventId.Value), .. Placed(row, Place.Header)],
         };
+
+        static int? PartitionOf(Header column) =>
+            column.Value is null or int ? (int?)column.Value : throw new DataException($"the column '{column.Key}' is not an integer");
     }
 
-    private IEnumerable<Header> Placed(Struct row, string place) =>
+    private IEnumerable<Header> Placed(Struct row, Place place) =>
         from addition in additions
-        where addition.Place == place && (!ignoresMissing || row.Schema.Field(addition.Field) is not null)
-        let column = Column(row, addition.Field, PlacementKey)
-        select new Header(addition.Alias, column.Schema, row.Get(column));
+        where addition.Place == place && (!ignoresMissing || row.Schema.Field(addition.Column.Name) is not null)
+        let data = Read(row, addition.Column)
+        select new Header(addition.Alias, data.Schema, data.Value);
 
     private SchemaAndValue Payload(Struct row, string table)
     {
-        Field column = Column(row, "table.field.event.payload");
-        object? payload = row.Get(column);
+        SchemaAndValue plain = Read(row, payload);
+        if (json is null || plain.Value is not string text)
+            return plain;
         try
         {
-            if (json is not null && payload is string text && json.Expand(column.Name, Encoding.UTF8.GetBytes(text)) is var expanded)
-                return new(expanded.Schema, expanded);
+            Struct expanded = json.Expand(payload.Name, Encoding.UTF8.GetBytes(text));
+            return new(expanded.Schema, expanded);
         }
         catch (DataException invalid)
         {
             if (reported.Add(table + invalid.Message))
                 logger.PayloadNotExpanded(table, invalid.Message);
+            return plain;
         }
-        return new(column.Schema, payload);
     }
 
     // The name has the topic before its last part, as in shop.public.outbox.orders.Value.
-    private SchemaAndValue Wrap(Struct row, string topic, Schema schema, object? payload)
+    private SchemaAndValue Wrap(Struct row, string topic, SchemaAndValue content)
     {
-        Header[] members = [new("payload", schema, payload), .. Placed(row, "envelope")];
+        Header[] members = [new("payload", content.Schema, content.Value), .. Placed(row, Place.Envelope)];
         Schema wrapper = Schema.Struct(members.Select(static member => (member.Key, member.Schema!))) with
         {
             Name = row.Schema.Name is { } name ? name.Insert(name.LastIndexOf('.') + 1, topic + ".") : topic,
-            Version = config.IsSet("table.field.event.schema.version")
-                ? row.Get(Column(row, "table.field.event.schema.version")) as int?
-                : null,
+            Version = version is null ? null : Read(row, version).Value as int?,
         };
         wrapper = envelopes.Get(wrapper);
         return new(wrapper, new Struct(wrapper, [.. members.Select(static member => member.Value)]));
@@ -202,19 +236,27 @@ internal sealed class EventRouter
 
     private long? Timestamp(Struct row)
     {
-        if (config.GetStringOrNull("table.field.event.timestamp") is null or "")
+        if (timestamp is null)
             return null;
-        Field column = Column(row, "table.field.event.timestamp");
-        return (row.Get(column), column.Schema.Name) switch
+        SchemaAndValue data = Read(row, timestamp);
+        return (data.Value, data.Schema!.Name) switch
         {
             (null, _) => null,
             (Instant time, _) => time.UnixMs,
             (long time, "io.debezium.time.Timestamp") => time,
             (long time, "io.debezium.time.MicroTimestamp") => time / 1000,
             (long time, "io.debezium.time.NanoTimestamp") => time / 1_000_000,
-            _ => throw new DataException(
-                $"the column '{column.Name}' of table.field.event.timestamp must be a timestamp without time zone"
-            ),
+            _ => throw new DataException($"the column '{timestamp.Name}' of {timestamp.Key} must be a timestamp without time zone"),
         };
     }
+
+    /// <param name="Key">The key of the configuration that names the column.</param>
+    private sealed record NamedColumn(string Name, string Key)
+    {
+        public static NamedColumn Require(ConnectConfig config, string key) => new(config.GetString(key), key);
+
+        public static NamedColumn? Find(ConnectConfig config, string key) => config.Text(key) is { } name ? new(name, key) : null;
+    }
+
+    private sealed record Addition(NamedColumn Column, Place Place, string Alias);
 }

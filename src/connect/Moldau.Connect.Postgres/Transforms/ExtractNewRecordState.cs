@@ -30,7 +30,8 @@ internal sealed class ExtractNewRecordState
         keepsTombstones = isOld ? !config.GetBoolean("drop.tombstones") : mode == "rewrite-with-tombstone";
         fillsDefaults = deletes == Deletes.Rewrite && config.GetBoolean("replace.null.with.default");
         routeField = config.GetString("route.by.field");
-        (fields, headers) = (Reference.List(config, "add.fields"), Reference.List(config, "add.headers"));
+        fields = Reference.List(config, "add.fields");
+        headers = Reference.List(config, "add.headers");
         plans = new(CreatePlan);
     }
 
@@ -62,7 +63,7 @@ internal sealed class ExtractNewRecordState
             .Define("add.fields.prefix", ConfigType.String, "__", "What their names begin with.")
             .Define("add.headers", ConfigType.List, "", "Such fields to add as headers.")
             .Define("add.headers.prefix", ConfigType.String, "__", "What their names begin with.")
-            .Define("replace.null.with.default", ConfigType.Boolean, "true", "Whether rewrite turns a null into its field's default.")
+            .Define("replace.null.with.default", ConfigType.Boolean, "false", "Whether rewrite turns a null into its field's default.")
             .Refuse("drop.fields.header.name", null, "Drop fields with ReplaceField.")
             .Ignore("It only concerns drop.fields.header.name.", "drop.fields.from.key", "drop.fields.keep.schema.compatible");
 
@@ -82,11 +83,10 @@ internal sealed class ExtractNewRecordState
         // A truncation has neither row.
         if ((after ?? envelope.GetWithoutDefault("before")) is not Struct row || (after is null && deletes == Deletes.Drop))
             return null;
-        (Schema? schema, Struct? value) =
-            after is not null || deletes == Deletes.Rewrite ? (plan.Result, Extend(plan, row, envelope, isDeleted: after is null))
-            : deletes == Deletes.NullValue ? (plan.After.Schema, null)
-            : ((Schema?)null, (Struct?)null);
-        return record with { Topic = TopicOf(row) ?? record.Topic, ValueSchema = schema, Value = value, Headers = all };
+        record = record with { Topic = TopicOf(row) ?? record.Topic, Headers = all };
+        if (after is not null || deletes == Deletes.Rewrite)
+            return record with { ValueSchema = plan.Result, Value = Extend(plan, row, envelope, isDeleted: after is null) };
+        return record with { ValueSchema = deletes == Deletes.NullValue ? plan.After.Schema : null, Value = null };
     }
 
     private IReadOnlyList<Header> HeadersOfTombstone(ConnectRecord record)

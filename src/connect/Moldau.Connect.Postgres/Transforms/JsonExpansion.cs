@@ -2,11 +2,11 @@ using System.Text.Json;
 
 namespace Moldau.Connect.Postgres;
 
-/// <summary>Turns a JSON object into a struct, whose schema it infers. Every field is optional.</summary>
+/// <summary>Turns a JSON object into a struct, whose schema it infers. Every field is optional, as in Debezium.</summary>
 /// <param name="keepsNulls">Whether a null gives a field of bytes, instead of none.</param>
 /// <param name="keepsEmptyArrays">Whether an empty array gives an array of strings, instead of no field.</param>
 /// <param name="nameMode">The <c>field.name.adjustment.mode</c>.</param>
-internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, string nameMode)
+internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, NameMode nameMode)
 {
     // Converters cache their work for each instance of a schema.
     private readonly SchemaCache<Schema> known = new(static schema => schema);
@@ -27,11 +27,16 @@ internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, stri
         }
     }
 
-    private static Schema NumberSchema(JsonElement number) =>
-        number.TryGetInt32(out _) ? Schema.Int32
-        : number.TryGetInt64(out _) ? Schema.Int64
-        : number.GetRawText().AsSpan().ContainsAny(".eE") ? Schema.Float64
-        : throw new DataException("the JSON has an integer of more than 64 bits");
+    private static Schema NumberSchema(JsonElement number)
+    {
+        if (number.TryGetInt32(out _))
+            return Schema.Int32;
+        if (number.TryGetInt64(out _))
+            return Schema.Int64;
+        return number.GetRawText().AsSpan().ContainsAny(".eE")
+            ? Schema.Float64
+            : throw new DataException("the JSON has an integer of more than 64 bits");
+    }
 
     // The objects of an array get the fields of all. Bytes stand for a field that was only seen as null.
     private static Schema Merge(Schema left, Schema right)
@@ -41,7 +46,7 @@ internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, stri
         return (left.Type, right.Type) switch
         {
             (DataType.Bytes, _) => right,
-            (DataType.Array, DataType.Array) => Schema.Array(Merge(left.ValueSchema!, right.ValueSchema!)).Optional(),
+            (DataType.Array, DataType.Array) => Schema.Array(MergeItems(left.ValueSchema!, right.ValueSchema!)).Optional(),
             (DataType.Struct, DataType.Struct) => Schema.Struct(
                 left.Fields.Concat(right.Fields)
                     .GroupBy(static field => field.Name, static (name, same) => (name, same.Select(static f => f.Schema).Aggregate(Merge)))
@@ -53,6 +58,12 @@ internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, stri
             _ => throw new DataException("the JSON has an array whose elements differ in type"),
         };
     }
+
+    private static Schema MergeItems(Schema left, Schema right) =>
+        Merge(left, right) with
+        {
+            IsOptional = left.IsOptional || right.IsOptional,
+        };
 
     private Schema? Infer(string? name, JsonElement json) =>
         json.ValueKind switch
@@ -82,9 +93,11 @@ internal sealed class JsonExpansion(bool keepsNulls, bool keepsEmptyArrays, stri
         [
             .. array.EnumerateArray().Select(item => Infer(item.ValueKind == JsonValueKind.Object ? name : null, item)).OfType<Schema>(),
         ];
-        return Schema
-            .Array(elements.Length > 0 ? elements.Aggregate(Merge) : throw new DataException("the JSON has an array without a type"))
-            .Optional();
+        Schema item = elements.Length > 0 ? elements.Aggregate(Merge) : throw new DataException("the JSON has an array without a type");
+        // In Debezium, a struct that is merged from different ones is required. It would fail at a null among them.
+        bool isMerged = item.Type == DataType.Struct && elements.Distinct().Skip(1).Any();
+        bool hasNull = array.EnumerateArray().Any(static each => each.ValueKind == JsonValueKind.Null);
+        return Schema.Array(isMerged && !hasNull ? item with { IsOptional = false } : item).Optional();
     }
 
     // Of two members with one name, the later gives the value.

@@ -3,7 +3,7 @@ namespace Moldau.Connect.Postgres;
 /// <summary>Turns a logical message with a JSON object into an insert of that object, so that it can serve as a row of an outbox.</summary>
 internal sealed class MessageContentDecoder(ConnectConfig config)
 {
-    private readonly JsonExpansion json = new(config.GetBoolean("fields.null.include"), keepsEmptyArrays: false, nameMode: "none");
+    private readonly JsonExpansion json = new(config.GetBoolean("fields.null.include"), keepsEmptyArrays: false, NameMode.None);
 
     private readonly SchemaCache<Schema> envelopes = new(static content =>
         Schema.Struct([

@@ -29,6 +29,9 @@ internal static class CollectionTypes
         return elements;
     }
 
+    /// <summary>Returns whether an array has more than one dimension.</summary>
+    public static bool HasDimensions(ReadOnlySpan<byte> text) => text[Math.Max(0, text.IndexOf((byte)'{'))..].StartsWith("{{"u8);
+
     public static ColumnType Hstore(bool asMap, string placeholder)
     {
         Func<(string, string?)[], object> convert = asMap ? ToMap : ToJson;

@@ -18,6 +18,9 @@ internal sealed record SqlType(string Name)
     /// <summary>Gets the labels of an enum.</summary>
     public string[]? Labels { get; init; }
 
+    /// <summary>Gets whether JDBC counts the type as characters, so that Debezium masks it.</summary>
+    public bool IsCharacters => Resolve(-1).Type is { Labels: not null } or { Name: "text" or "varchar" or "bpchar" or "char" or "name" };
+
     /// <summary>Returns the type beneath all domains, with the modifier that applies to it.</summary>
     public (SqlType Type, int Modifier) Resolve(int modifier) => Base?.Resolve(modifier >= 0 ? modifier : BaseModifier) ?? (this, modifier);
 }
@@ -30,6 +33,9 @@ internal sealed record ColumnType(Schema Schema, TextParser Parse, object Zero)
 {
     /// <summary>Gets what stands for an unchanged TOAST value, or null if the type has no room for the placeholder.</summary>
     public object? Unavailable { get; init; }
+
+    /// <summary>Gets whether the text is that of an array, and the value a list of its elements.</summary>
+    public bool IsArray { get; init; }
 
     public static ColumnType Of(Schema schema, TextParser parse, ReadOnlySpan<byte> zero) => new(schema, parse, parse(zero)!);
 

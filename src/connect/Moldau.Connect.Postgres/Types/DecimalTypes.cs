@@ -18,18 +18,18 @@ internal static class DecimalTypes
     /// <summary>Returns the precision and the scale in a modifier. Since PostgreSQL 15 the scale has eleven bits with a sign.</summary>
     public static (int Precision, int Scale) Unpack(int modifier) => ((modifier - 4) >> 16, (((modifier - 4) & 0x7ff) ^ 1024) - 1024);
 
-    public static ColumnType Numeric(int modifier, string mode)
+    public static ColumnType Numeric(int modifier, DecimalMode mode)
     {
-        if (mode == "double")
+        if (mode == DecimalMode.Double)
             return new(Schema.Float64, static text => TypeMap.Number<double>(text), 0.0);
         if (modifier < 0)
         {
-            return mode == "string"
+            return mode == DecimalMode.String
                 ? new(Schema.String, static text => Special(text) ?? Parse(text).ToPlainString(), "0")
                 : ColumnType.Of(VariableScale, static text => Special(text) is null ? WithoutTrailingZeros(text) : null, "0"u8);
         }
         (int precision, int scale) = Unpack(modifier);
-        return mode == "string"
+        return mode == DecimalMode.String
             ? ColumnType.Of(Schema.String, text => Special(text) ?? Parse(text).WithScale(scale).ToPlainString(), "0"u8)
             : ColumnType.Of(
                 Schema.Decimal(scale).WithParameter("connect.decimal.precision", Invariant($"{precision}")),
@@ -38,11 +38,15 @@ internal static class DecimalTypes
             );
     }
 
-    public static ColumnType Money(int serverScale, int scale, string mode) =>
+    public static ColumnType Money(int serverScale, int scale, DecimalMode mode) =>
         mode switch
         {
-            "double" => new(Schema.Float64, text => ParseMoney(text, serverScale).ToDouble(), 0.0),
-            "string" => new(Schema.String, text => ParseMoney(text, serverScale).ToPlainString(), new BigDecimal(0, scale).ToPlainString()),
+            DecimalMode.Double => new(Schema.Float64, text => ParseMoney(text, serverScale).ToDouble(), 0.0),
+            DecimalMode.String => new(
+                Schema.String,
+                text => ParseMoney(text, serverScale).ToPlainString(),
+                new BigDecimal(0, scale).ToPlainString()
+            ),
             _ => new(Schema.Decimal(scale), text => ParseMoney(text, serverScale).WithScale(scale), new BigDecimal(0, scale)),
         };
 

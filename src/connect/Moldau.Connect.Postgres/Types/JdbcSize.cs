@@ -12,7 +12,7 @@ internal static class JdbcSize
             var (name, _) => name,
         };
 
-    public static (int Length, int Scale) Of(Column column)
+    public static (int Length, int? Scale) Of(Column column)
     {
         (SqlType type, int modifier) = column.Type.Resolve(column.Modifier);
         int digits = modifier < 0 ? 6 : modifier;
@@ -30,7 +30,8 @@ internal static class JdbcSize
             "int8" => (19, 0),
             "float4" => (8, 8),
             "float8" => (17, 17),
-            "numeric" => modifier < 0 ? (131_089, 0) : DecimalTypes.Unpack(modifier),
+            "numeric" when modifier < 0 => (0, null),
+            "numeric" => DecimalTypes.Unpack(modifier),
             "bpchar" or "varchar" when modifier >= 0 => (modifier - 4, 0),
             "bit" or "varbit" when modifier >= 0 => (modifier, 0),
             "date" => (13, 0),

@@ -13,24 +13,24 @@ internal static class TimeTypes
     private const int LatestDay = 2146033979,
         EarliestDay = -2147472691;
 
-    public static ColumnType? Find(string name, int modifier, string mode, string intervalMode)
+    public static ColumnType? Find(string name, int modifier, TimeMode mode, bool hasTextIntervals)
     {
         int precision = modifier < 0 ? 6 : modifier;
-        bool isCoarse = precision <= 3 && mode.StartsWith("adaptive", StringComparison.Ordinal);
+        bool isCoarse = precision <= 3 && mode is TimeMode.Adaptive or TimeMode.AdaptiveTimeMicroseconds;
         return name switch
         {
             "date" => Date(mode),
-            "time" => Time(isCoarse && mode == "adaptive" ? "milliseconds" : mode),
-            "timestamp" => Timestamp(isCoarse ? "milliseconds" : mode),
+            "time" => Time(isCoarse && mode == TimeMode.Adaptive ? TimeMode.Milliseconds : mode),
+            "timestamp" => Timestamp(isCoarse ? TimeMode.Milliseconds : mode),
             "timetz" => Of(Named(Schema.String, "time.ZonedTime"), static text => ZonedTime(text), "00:00:00+00"u8),
             "timestamptz" => new(
                 Named(Schema.String, "time.ZonedTimestamp"),
                 text => Infinity(text) == 0 ? FormatTimestamp(ParseTimestamp(text), precision) : Encoding.ASCII.GetString(text),
                 "1970-01-01T00:00:00Z"
             ),
-            "interval" when intervalMode == "string" => Of(
+            "interval" when hasTextIntervals => Of(
                 Named(Schema.String, "time.Interval"),
-                static text => Interval.Parse(text)?.ToString(),
+                static text => Interval.Parse(text)?.ToString() ?? Encoding.ASCII.GetString(text),
                 "00:00:00"u8
             ),
             "interval" => new(Named(Schema.Int64, "time.MicroDuration"), static text => Interval.Parse(text)?.ToMicroseconds(), 0L),
@@ -64,31 +64,31 @@ internal static class TimeTypes
             _ => long.MinValue,
         };
 
-    private static ColumnType Date(string mode) =>
+    private static ColumnType Date(TimeMode mode) =>
         mode switch
         {
-            "connect" => new(Schema.Date, static text => Instant.FromDays(Days(text)), default(Instant)),
-            "isostring" => new(Named(Schema.String, "time.IsoDate"), static text => FormatDate(Days(text)), "1970-01-01Z"),
+            TimeMode.Connect => new(Schema.Date, static text => Instant.FromDays(Days(text)), default(Instant)),
+            TimeMode.IsoString => new(Named(Schema.String, "time.IsoDate"), static text => FormatDate(Days(text)), "1970-01-01Z"),
             _ => new(Named(Schema.Int32, "time.Date"), static text => Days(text), 0),
         };
 
-    private static ColumnType Time(string mode) =>
+    private static ColumnType Time(TimeMode mode) =>
         mode switch
         {
-            "connect" => new(Schema.Time, static text => new Instant(ParseTime(text) / 1000), default(Instant)),
-            "isostring" => new(Named(Schema.String, "time.IsoTime"), static text => FormatTime(ParseTime(text)), "00:00:00Z"),
-            "milliseconds" => new(Named(Schema.Int32, "time.Time"), static text => (int)(ParseTime(text) / 1000), 0),
-            "nanoseconds" => new(Named(Schema.Int64, "time.NanoTime"), static text => ParseTime(text) * 1000, 0L),
+            TimeMode.Connect => new(Schema.Time, static text => new Instant(ParseTime(text) / 1000), default(Instant)),
+            TimeMode.IsoString => new(Named(Schema.String, "time.IsoTime"), static text => FormatTime(ParseTime(text)), "00:00:00Z"),
+            TimeMode.Milliseconds => new(Named(Schema.Int32, "time.Time"), static text => (int)(ParseTime(text) / 1000), 0),
+            TimeMode.Nanoseconds => new(Named(Schema.Int64, "time.NanoTime"), static text => ParseTime(text) * 1000, 0L),
             _ => new(Named(Schema.Int64, "time.MicroTime"), static text => ParseTime(text), 0L),
         };
 
-    private static ColumnType Timestamp(string mode) =>
+    private static ColumnType Timestamp(TimeMode mode) =>
         mode switch
         {
-            "connect" => new(Schema.Timestamp, static text => new Instant(Milliseconds(text)), default(Instant)),
-            "isostring" => new(Named(Schema.String, "time.IsoTimestamp"), static text => IsoTimestamp(text), "1970-01-01T00:00:00Z"),
-            "milliseconds" => new(Named(Schema.Int64, "time.Timestamp"), static text => Milliseconds(text), 0L),
-            "nanoseconds" => new(Named(Schema.Int64, "time.NanoTimestamp"), static text => Scaled(text, 1000), 0L),
+            TimeMode.Connect => new(Schema.Timestamp, static text => new Instant(Milliseconds(text)), default(Instant)),
+            TimeMode.IsoString => new(Named(Schema.String, "time.IsoTimestamp"), static text => IsoTimestamp(text), "1970-01-01T00:00:00Z"),
+            TimeMode.Milliseconds => new(Named(Schema.Int64, "time.Timestamp"), static text => Milliseconds(text), 0L),
+            TimeMode.Nanoseconds => new(Named(Schema.Int64, "time.NanoTimestamp"), static text => Scaled(text, 1000), 0L),
             _ => new(Named(Schema.Int64, "time.MicroTimestamp"), static text => Scaled(text, 1), 0L),
         };
 
@@ -114,7 +114,8 @@ internal static class TimeTypes
         {
             if (Infinity(text) != 0)
                 return null;
-            (Interval value, long number) = (default, 0);
+            Interval value = default;
+            long number = 0;
             foreach (Range range in text.Split((byte)' '))
             {
                 ReadOnlySpan<byte> word = text[range];

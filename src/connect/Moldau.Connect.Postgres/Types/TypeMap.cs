@@ -9,20 +9,36 @@ namespace Moldau.Connect.Postgres;
 
 /// <summary>Maps PostgreSQL's types to schemas and values as Debezium does, in the modes of one connector.</summary>
 /// <param name="moneyScale">The number of digits after the point that the server's locale gives <c>money</c>.</param>
-internal sealed class TypeMap(Settings settings, int moneyScale)
+internal sealed class TypeMap(ValueSettings settings, int moneyScale)
 {
     private static readonly object True = true,
         False = false;
 
     private readonly string placeholder = Encoding.UTF8.GetString(settings.Placeholder);
 
+    /// <summary>Gets the form of a value as PostgreSQL's text.</summary>
+    public ColumnType PlainText => Text(Schema.String);
+
+    /// <summary>Returns the setting with which a field holds all values of a type, or null if there is none.</summary>
+    public static string? ModeThatHoldsAll(SqlType declared)
+    {
+        SqlType type = declared.Resolve(-1).Type;
+        return (type.Element?.Resolve(-1).Type ?? type).Name switch
+        {
+            "numeric" or "money" => "decimal.handling.mode=string",
+            "interval" => "interval.handling.mode=string",
+            "date" or "time" or "timestamp" => "time.precision.mode=isostring",
+            _ => null,
+        };
+    }
+
     /// <summary>Returns the schema of bytes in a <c>binary.handling.mode</c>, and how they are encoded.</summary>
-    public static (Schema Schema, Func<byte[], object> Encode) Binary(string mode) =>
+    public static (Schema Schema, Func<byte[], object> Encode) Binary(BinaryMode mode) =>
         mode switch
         {
-            "base64" => (Schema.String, static bytes => Convert.ToBase64String(bytes)),
-            "base64-url-safe" => (Schema.String, static bytes => Convert.ToBase64String(bytes).Replace('+', '-').Replace('/', '_')),
-            "hex" => (Schema.String, static bytes => Convert.ToHexStringLower(bytes)),
+            BinaryMode.Base64 => (Schema.String, static bytes => Convert.ToBase64String(bytes)),
+            BinaryMode.Base64UrlSafe => (Schema.String, static bytes => Convert.ToBase64String(bytes).Replace('+', '-').Replace('/', '_')),
+            BinaryMode.Hex => (Schema.String, static bytes => Convert.ToHexStringLower(bytes)),
             _ => (Schema.Bytes, static bytes => bytes),
         };
 
@@ -45,9 +61,9 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
             return ArrayOf(element, modifier);
         return Scalar(type.Name, modifier)
             ?? Textual(type.Name)
-            ?? TimeTypes.Find(type.Name, modifier, Mode("time.precision"), Mode("interval.handling"))
+            ?? TimeTypes.Find(type.Name, modifier, settings.Times, settings.HasTextIntervals)
             ?? SpatialTypes.Find(type.Name)
-            ?? (settings.Config.GetBoolean("include.unknown.datatypes") ? Bytes(static text => text.ToArray(), []) : null);
+            ?? Unknown();
     }
 
     private static ColumnType Numeric<T>(Schema schema)
@@ -63,7 +79,13 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
         return bytes;
     }
 
-    private string Mode(string subject) => settings.Config.GetString(subject + ".mode");
+    private ColumnType? Unknown() =>
+        settings.Unknown switch
+        {
+            UnknownTypes.Text => PlainText,
+            UnknownTypes.Bytes => Bytes(static text => text.ToArray(), []),
+            _ => null,
+        };
 
     private ColumnType? Scalar(string name, int modifier) =>
         name switch
@@ -74,8 +96,8 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
             "int8" or "oid" => Numeric<long>(Schema.Int64),
             "float4" => Numeric<float>(Schema.Float32),
             "float8" => Numeric<double>(Schema.Float64),
-            "numeric" => DecimalTypes.Numeric(modifier, Mode("decimal.handling")),
-            "money" => DecimalTypes.Money(moneyScale, settings.Config.GetInt("money.fraction.digits"), Mode("decimal.handling")),
+            "numeric" => DecimalTypes.Numeric(modifier, settings.Decimals),
+            "money" => DecimalTypes.Money(moneyScale, settings.MoneyScale, settings.Decimals),
             "bytea" => Bytes(static text => FromHex(text[2..]), @"\x"u8),
             "bit" or "varbit" when modifier == 1 => new(Schema.Boolean, static text => text is [(byte)'1'] ? True : False, False),
             "bit" or "varbit" => Of(
@@ -86,7 +108,7 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
             {
                 Unavailable = settings.Placeholder,
             },
-            "hstore" => CollectionTypes.Hstore(asMap: Mode("hstore.handling") == "map", placeholder),
+            "hstore" => CollectionTypes.Hstore(asMap: settings.HasHstoreMaps, placeholder),
             _ => null,
         };
 
@@ -108,7 +130,7 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
 
     private ColumnType Bytes(Func<ReadOnlySpan<byte>, byte[]> parse, ReadOnlySpan<byte> empty)
     {
-        (Schema schema, Func<byte[], object> encode) = Binary(Mode("binary.handling"));
+        (Schema schema, Func<byte[], object> encode) = Binary(settings.Binary);
         return Of(schema, text => encode(parse(text)), empty) with
         {
             Unavailable = schema.Type == DataType.Bytes ? settings.Placeholder : placeholder,
@@ -118,10 +140,8 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
     private ColumnType? ArrayOf(SqlType element, int modifier)
     {
         // Debezium leaves these out, even with include.unknown.datatypes.
-        if (
-            element.Name is "money" or "name" or "interval" or "varbit" or "xml" or "point" or "refcursor"
-            || Find(element, modifier) is not { } item
-        )
+        bool isLeftOut = element.Name is "money" or "name" or "interval" or "varbit" or "xml" or "point" or "refcursor";
+        if ((isLeftOut && settings.HasDebeziumsColumns) || Find(element, modifier) is not { } item)
             return null;
         object?[]? unavailable = item switch
         {
@@ -141,7 +161,7 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
             }
         );
         Schema schema = Schema.Array(element.Labels is null ? item.Schema.Optional() : item.Schema);
-        return new(schema, Parse, Array.Empty<object?>()) { Unavailable = unavailable };
+        return new(schema, Parse, Array.Empty<object?>()) { Unavailable = unavailable, IsArray = true };
 
         // The elements of an array of enums are required, so the field cannot hold one with a NULL.
         object? Parse(ReadOnlySpan<byte> text) =>
@@ -154,7 +174,8 @@ internal sealed class TypeMap(Settings settings, int moneyScale)
     private string UuidOfPlaceholder()
     {
         byte[] hash = CryptographicOperations.HashData(HashAlgorithmName.MD5, settings.Placeholder);
-        (hash[6], hash[8]) = ((byte)((hash[6] & 0x0f) | 0x30), (byte)((hash[8] & 0x3f) | 0x80));
+        hash[6] = (byte)((hash[6] & 0x0f) | 0x30);
+        hash[8] = (byte)((hash[8] & 0x3f) | 0x80);
         return new Guid(hash, bigEndian: true).ToString();
     }
 }

@@ -1,0 +1,183 @@
+namespace Moldau.Connect.Postgres;
+
+/// <summary>Represents a store that has another file than the recorded one. The stream may still bring a truncation that explains it.</summary>
+/// <param name="Lsn">The LSN by which it would have.</param>
+/// <param name="CheckedXid">A transaction id from before the file has changed.</param>
+internal sealed record NewFile(string Table, Table Store, long Lsn, long CheckedXid);
+
+/// <summary>Compares the recorded tables with one survey, and records each gap that lies between the two.</summary>
+/// <param name="isTakeover">Whether the offset has no tables, because Debezium or an earlier release has written it.</param>
+internal sealed class TableComparison(Settings settings, TableStates states, Survey survey, TableFaults faults, bool isTakeover)
+{
+    public const string PartitionGone = "A partition was detached or dropped, which gives no record.";
+
+    private readonly long checkedXid = states.State.CheckedXid;
+    private readonly PublicationRecord? before = states.State.Publication;
+    private readonly List<NewFile> newFiles = [];
+
+    // A publication with another name has other rows. The stream fails if that is younger than the changes.
+    private bool IsOtherPublication => before is not null && before.Name != settings.Publication.Name;
+
+    /// <summary>Returns the modes and identities that decide whether the values of a table arrive, as a text to compare.</summary>
+    public static string CircumstancesOf(Settings settings, Table? table)
+    {
+        ValueSettings values = settings.Values;
+        bool isFull = table?.Stores.All(static store => store.Identity.Kind == IdentityKind.Full) == true;
+        return $"{values.Decimals} {values.Times} {values.HasTextIntervals} {values.Unknown} {settings.Reselect is null} {isFull}";
+    }
+
+    /// <summary>Updates the records, and returns the stores whose files have changed.</summary>
+    public List<NewFile> Run()
+    {
+        ComparePublication();
+        foreach (Table table in survey.Captured.Where(table => survey.FindCaptured(table.FullName) == table))
+            Compare(table);
+        foreach ((string name, TableRecord record) in states.State.Tables)
+        {
+            if (!record.IsGone && survey.FindCaptured(name) is null)
+                states.MarkGone(name, survey.Lsn);
+        }
+        states.State = states.State with { CheckedXid = survey.NextXid };
+        return newFiles;
+    }
+
+    private void ComparePublication()
+    {
+        if (!settings.IsStreaming || survey.Publication is not { } now)
+            return;
+        states.State = states.State with { Publication = new(settings.Publication.Name, now.Oid, now.ChangedXid, now.Options, now.Sent) };
+        if (before is null)
+            return;
+        Operations gained = now.Sent & ~before.Sent & ~settings.Skipped & Operations.Rows;
+        if (gained != Operations.None)
+            states.MarkAllGaps($"The publication has sent no {Publication.WordsOf(gained)} for some time.");
+        else if (now.Oid == before.Oid && now.ChangedXid != before.ChangedXid && now.Options == before.Options)
+            states.MarkAllGaps("The options of the publication were set again, and may have been others in between.");
+    }
+
+    private void Compare(Table table)
+    {
+        string name = table.FullName;
+        TableRecord? record = states.Find(name);
+        if (record is null)
+            states.Set(name, new(table.Oid));
+        else if (record.IsGone || record.Oid != table.Oid)
+            Replace(table, record);
+
+        bool wasStreaming = states.Find(name)!.Stores is not null;
+        if (faults.WhyInterrupted(table) is not null)
+        {
+            if (wasStreaming)
+                states.MarkGap(name, "The changes of the table did not reach its topic for some time.");
+            states.Update(name, static each => each with { Stores = null });
+        }
+        else if (wasStreaming)
+        {
+            CompareStores(table, states.Find(name)!.Stores!);
+        }
+        else
+        {
+            Begin(table, isNewName: record is null);
+        }
+
+        if (states.Find(name) is { DamagedWith: { } then } && then != CircumstancesOf(settings, table))
+        {
+            states.ClearDamage(name);
+            states.MarkUnread(name, "Some records have lacked a value, which they can carry now.");
+        }
+    }
+
+    private void Replace(Table table, TableRecord record)
+    {
+        const string cause = "Another table has taken this name.";
+        if (record.Stores is not null || record.HasRecords)
+            states.MarkGap(table.FullName, cause);
+        else if (record.IsGone)
+            states.MarkUnread(table.FullName, "The table is captured again.");
+        // The columns of another table have other numbers.
+        ColumnGuard? guard =
+            record.Oid == table.Oid || record.Guard is null
+                ? record.Guard
+                : record.Guard with
+                {
+                    Hidden = [.. record.Guard.Hidden.Select(static column => column with { Number = 0 })],
+                };
+        states.Update(table.FullName, each => each with { Oid = table.Oid, IsGone = false, Stores = null, Key = null, Guard = guard });
+    }
+
+    private void Begin(Table table, bool isNewName)
+    {
+        string name = table.FullName;
+        bool isWhole = isNewName && IsNew(table) && table.Stores.All(store => IsStreamedFromCreation(store, table));
+        states.Update(name, record =>
+            record with
+            {
+                Since = isWhole ? 0 : survey.Lsn,
+                HasRecords = record.HasRecords || isTakeover,
+                Stores = [.. table.Stores.Select(store => RecordOf(store, table))],
+                Key = table.Identity.Kind == IdentityKind.Full ? [.. table.Key] : null,
+            }
+        );
+        if (isTakeover && settings.IsStreaming && table.Stores.Any(store => survey.SentAs(store) != table))
+            states.MarkGap(name, "The changes of its partitions have not reached this topic before.");
+        else if (!isTakeover && !isWhole && settings.Snapshot.Includes(name))
+            states.MarkUnread(name, states.Find(name)!.Unread ?? "The rows from before the table was captured have not been read.");
+    }
+
+    private void CompareStores(Table table, StoreRecord[] recorded)
+    {
+        Dictionary<long, StoreRecord> earlier = recorded.ToDictionary(static store => store.Oid);
+        List<StoreRecord> stores = [];
+        foreach (Table store in table.Stores)
+        {
+            StoreRecord now = RecordOf(store, table);
+            if (!earlier.Remove(store.Oid, out StoreRecord? was))
+            {
+                if (!IsStreamedFromCreation(store, table))
+                    states.MarkUnread(table.FullName, $"The partition {store} was attached.", store.Oid);
+            }
+            else if (
+                settings.IsStreaming
+                && !IsOtherPublication
+                && was.Memberships.Length > 0
+                && !was.Memberships.Intersect(now.Memberships).Any()
+            )
+            {
+                states.MarkGap(table.FullName, $"{store} has left the publication, and has joined it again.");
+            }
+            else if (was.File != 0 && was.File != now.File)
+            {
+                newFiles.Add(new(table.FullName, store, survey.Lsn, checkedXid));
+                now = now with { File = was.File, IsTruncated = was.IsTruncated };
+            }
+            stores.Add(now);
+        }
+        if (earlier.Count > 0 && !settings.Skips(Operations.Truncate))
+            states.MarkStale(table.FullName, PartitionGone);
+        states.Update(table.FullName, record => record with { Stores = [.. stores] });
+    }
+
+    private StoreRecord RecordOf(Table store, Table table) =>
+        new(store.Oid, store.File, survey.Publication?.MembershipsOf(store, table) ?? []);
+
+    private bool IsNew(Table table) => survey.IsSince(table.CreatedXid, checkedXid);
+
+    // Such a table needs no snapshot. One that still has its first file has never been unlogged.
+    private bool IsStreamedFromCreation(Table store, Table table)
+    {
+        if (
+            !settings.IsStreaming
+            || IsOtherPublication
+            || !IsNew(store)
+            || store.File != store.Oid
+            || before?.Oid != survey.Publication?.Oid
+        )
+            return false;
+        bool wasBornAttached = store.Lineage.SkipLast(1).All(level => !IsNew(level) || level.AttachedXid == level.CreatedXid);
+        if (survey.Publication is { IsForAll: true })
+            return store == table || wasBornAttached;
+        // A partition is published at once if it is created under a table that is.
+        return wasBornAttached
+            && store.Lineage.Skip(1).Any(parent => survey.Publication?.ListedBy(parent) is { } xid && !survey.IsSince(xid, checkedXid));
+    }
+}
