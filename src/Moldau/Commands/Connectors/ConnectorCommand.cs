@@ -17,13 +17,21 @@ internal static class ConnectorCommand
     public static Command Create() =>
         new Command(
             "connector",
-            $"List, describe and move the connectors of a Connect cluster, by default that at {ConnectAddress.Default}."
+            $"List, describe, control and move the connectors of a Connect cluster, by default that at {ConnectAddress.Default}."
         )
         {
             SetAction(new("list", "List the connectors with their state."), ListAsync)
                 .WithExamples("moldau connector list", "moldau connector list --connect connect.example:8083 --json"),
-            SetAction(new("describe", "Show the tasks, offsets and configuration of a connector, without secrets.") { Name }, DescribeAsync)
+            SetAction(
+                    new("describe", "Show the tasks, tables, offsets and configuration of a connector, without secrets.") { Name },
+                    DescribeAsync
+                )
                 .WithExamples("moldau connector describe shop"),
+            ConnectorStateCommands.Pause(),
+            ConnectorStateCommands.Resume(),
+            ConnectorStateCommands.Stop(),
+            ConnectorStateCommands.Restart(),
+            ConnectorStateCommands.Snapshot(),
             ConnectorMoveCommand.Create(),
             ConnectAddress.Option,
             Session.JsonOption,
@@ -69,6 +77,42 @@ internal static class ConnectorCommand
         string name = parsed.GetValue(Name)!;
         ConnectorStatus connector = await connect.FindAsync(name, default)
             ?? throw new KafkaException(ErrorCode.ResourceNotFound, $"{connect.Address} has no connector '{name}'");
+        Listing jobs = JobsOf(connector);
+        Listing tables = new(new("Table", "name"), new("State", "state"), new("Cause", "cause"));
+        foreach (TableState table in connector.Tables)
+            tables.Add(table.Name, table.State, table.Cause);
+        Listing config = new(new("Key", "key"), new("Value", "value"));
+        foreach ((string key, string value) in connector.Config.OrderBy(static entry => entry.Key, StringComparer.Ordinal))
+            config.Add(ConnectorStatus.ShownKey(key), ConnectorStatus.Shown(key, value));
+        JsonArray offsets = await OffsetsAsync(connect, name);
+        if (parsed.GetValue(Session.JsonOption))
+        {
+            JsonText.Write(
+                new JsonObject
+                {
+                    ["name"] = name,
+                    ["type"] = connector.Type,
+                    ["parts"] = jobs.ToJson(),
+                    ["tables"] = tables.ToJson(),
+                    ["offsets"] = offsets,
+                    ["config"] = config.ToJson(),
+                }
+            );
+            return ExitCode.Success;
+        }
+        Listing positions = new(new("Partition", "partition"), new("Offset", "offset"));
+        foreach (JsonNode? position in offsets)
+            positions.Add(position?["partition"]?.ToJsonString(), Brief(position?["offset"]));
+        foreach (Listing listing in ((Listing[])[jobs, tables, positions, config]).Where(static listing => listing.Count > 0))
+        {
+            Console.Write(listing == jobs ? "" : "\n");
+            listing.WriteText();
+        }
+        return ExitCode.Success;
+    }
+
+    private static Listing JobsOf(ConnectorStatus connector)
+    {
         Listing jobs = new(
             new("Part", "part"),
             new("State", "state"),
@@ -84,33 +128,15 @@ internal static class ConnectorCommand
                 string.Join(' ', job.Gauges.Select(static gauge => $"{gauge.Key}={gauge.Value}")),
                 job.Cause
             );
-        Listing config = new(new("Key", "key"), new("Value", "value"));
-        foreach ((string key, string value) in connector.Config.OrderBy(static entry => entry.Key, StringComparer.Ordinal))
-            config.Add(key, ConnectorStatus.Shown(key, value));
-        JsonArray offsets = await OffsetsAsync(connect, name);
-        if (parsed.GetValue(Session.JsonOption))
-        {
-            JsonText.Write(
-                new JsonObject
-                {
-                    ["name"] = name,
-                    ["type"] = connector.Type,
-                    ["parts"] = jobs.ToJson(),
-                    ["offsets"] = offsets,
-                    ["config"] = config.ToJson(),
-                }
-            );
-            return ExitCode.Success;
-        }
-        Listing positions = new(new("Partition", "partition"), new("Offset", "offset"));
-        foreach (JsonNode? position in offsets)
-            positions.Add(position?["partition"]?.ToJsonString(), position?["offset"]?.ToJsonString());
-        foreach (Listing listing in ((Listing[])[jobs, positions, config]).Where(static listing => listing.Count > 0))
-        {
-            Console.Write(listing == jobs ? "" : "\n");
-            listing.WriteText();
-        }
-        return ExitCode.Success;
+        return jobs;
+    }
+
+    // The PostgreSQL source keeps the states of its tables in the offset, compressed.
+    private static string? Brief(JsonNode? offset)
+    {
+        if (offset is JsonObject entries && entries.ContainsKey("tables"))
+            entries["tables"] = "...";
+        return offset?.ToJsonString();
     }
 
     // Java's worker serves them from version 3.5 on.

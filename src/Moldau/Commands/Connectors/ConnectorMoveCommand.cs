@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Moldau.Configuration;
+using Moldau.Encodings;
 using Moldau.Operations;
 using Moldau.Operations.Connectors;
 using Moldau.Operations.Formats;
@@ -15,6 +17,18 @@ internal static class ConnectorMoveCommand
         Description = "A worker of the cluster that runs the connector now: Moldau's, or Java's from version 3.6 on.",
         HelpName = "URL",
         Required = true,
+    };
+
+    private static readonly Option<string?> Worker = new("--from-worker")
+    {
+        Description = "The properties file of that worker. A connector that names no converters has the worker's, and keeps them.",
+        HelpName = "FILE",
+    };
+
+    private static readonly Option<string[]> WorkerSet = new("--from-worker-set")
+    {
+        Description = "A property of that worker, instead of the file or above it. Repeatable.",
+        HelpName = "KEY=VALUE",
     };
 
     private static readonly Option<string[]> Set = new("--set")
@@ -33,21 +47,21 @@ internal static class ConnectorMoveCommand
                 {
                     ConnectorCommand.Name,
                     From,
+                    Worker,
+                    WorkerSet,
                     Set,
                     DryRun.Option,
                 },
                 RunAsync
             )
             .WithExamples(
-                "moldau connector move shop --from http://java.example:8083 --dry-run",
+                "moldau connector move shop --from http://java.example:8083 --from-worker worker.properties --dry-run",
                 "moldau connector move shop --from http://127.0.0.1:8083 --connect http://java.example:8083"
             );
 
     private static async Task<int> RunAsync(ParseResult parsed, ConnectApi target)
     {
-        Dictionary<string, string> changes = [];
-        foreach (string[] pair in parsed.GetValue(Set)!.Select(static setting => setting.Split('=', 2, StringSplitOptions.TrimEntries)))
-            changes[pair[0]] = pair is [{ Length: > 0 }, var value] ? value : throw new UsageException("--set: expected KEY=VALUE");
+        Dictionary<string, string> changes = PairsOf(parsed, Set);
         using ConnectApi source = ConnectAddress.Open(parsed, parsed.GetValue(From)!);
         // A move continues the slot of the old connector, so the advice to choose another slot is wrong here.
         target.Warn = static warning =>
@@ -55,7 +69,7 @@ internal static class ConnectorMoveCommand
             if (!warning.StartsWith("slot.name: the slot ", StringComparison.Ordinal))
                 Terminal.Warning(warning);
         };
-        ConnectorMove move = new(parsed.GetValue(ConnectorCommand.Name)!, source, target, default);
+        ConnectorMove move = new(parsed.GetValue(ConnectorCommand.Name)!, source, target, default) { OldWorker = ReadWorker(parsed) };
         MovePlan plan = await move.PlanAsync(changes);
         bool isJson = parsed.GetValue(Session.JsonOption);
         Listing keys = ChangedKeys(plan);
@@ -87,15 +101,42 @@ internal static class ConnectorMoveCommand
         return ExitCode.Failure;
     }
 
+    private static Dictionary<string, string> PairsOf(ParseResult parsed, Option<string[]> option)
+    {
+        Dictionary<string, string> pairs = [];
+        foreach (string[] pair in parsed.GetValue(option)!.Select(static setting => setting.Split('=', 2, StringSplitOptions.TrimEntries)))
+            pairs[pair[0]] = pair is [{ Length: > 0 }, var value] ? value : throw new UsageException($"{option.Name}: expected KEY=VALUE");
+        return pairs;
+    }
+
+    private static Dictionary<string, string>? ReadWorker(ParseResult parsed)
+    {
+        Dictionary<string, string> given = PairsOf(parsed, WorkerSet);
+        if (parsed.GetValue(Worker) is not { } path)
+            return given.Count > 0 ? given : null;
+        try
+        {
+            Dictionary<string, string> properties = [];
+            foreach ((string key, string value) in PropertiesText.Parse(UnicodeText.Decode(File.ReadAllBytes(path))).Concat(given))
+                properties[key] = value;
+            return properties;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException or ArgumentException)
+        {
+            throw new UsageException($"{Worker.Name}: {failure.Message}");
+        }
+    }
+
     private static Listing ChangedKeys(MovePlan plan)
     {
         Listing keys = new(new("Key", "key"), new("Before", "before"), new("After", "after"));
         foreach (string key in plan.Config.Keys.Union(plan.Old.Config.Keys).Order(StringComparer.Ordinal))
         {
-            (string? before, string? after) = (plan.Old.Config.GetValueOrDefault(key), plan.Config.GetValueOrDefault(key));
+            string? before = plan.Old.Config.GetValueOrDefault(key);
+            string? after = plan.Config.GetValueOrDefault(key);
             if (before != after)
                 keys.Add(
-                    key,
+                    ConnectorStatus.ShownKey(key),
                     before is null ? null : ConnectorStatus.Shown(key, before),
                     after is null ? null : ConnectorStatus.Shown(key, after)
                 );

@@ -34,14 +34,17 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             Declaration connector = new(fields["state"]?.AsWord(Running, "paused", "stopped") ?? Running);
             foreach (YamlEntry setting in fields["config"]?.AsMap() ?? [])
             {
-                if (setting.Value.Entries is null)
+                if (SaltOf(setting) is { } salt)
+                    connector.Masks.Add((setting.Key.Split(ConnectorStatus.BeforeSalt)[0], salt, setting.Value.AsText()));
+                else if (setting.Value.Entries is null)
                     connector.Plain[setting.Key] = setting.Value.IsEmpty ? "" : setting.Value.AsText();
                 else
                     connector.Secrets[setting.Key] = Secret.Read(setting.Value);
             }
             if (fields["tasks"] is { } tasks)
                 connector.Plain["tasks.max"] = $"{tasks.AsNumber(1, int.MaxValue)}";
-            (connector.Plain["name"], connector.Plain["connector.class"]) = (entry.Key, fields.Require("class").AsName());
+            connector.Plain["name"] = entry.Key;
+            connector.Plain["connector.class"] = fields.Require("class").AsName();
             return connector;
         });
 
@@ -88,6 +91,17 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             select (connector.Name, (JsonNode)Export(connector))
         );
 
+    // The salt of a mask is the end of its key, so the reference to it is too.
+    private static Secret? SaltOf(YamlEntry setting) =>
+        setting.Key.Split(ConnectorStatus.BeforeSalt + "{env:", 2) is [_, [.. var variable, '}']]
+            ? new(setting.Value.Place, variable.Trim(), null)
+            : null;
+
+    private static string ExportedKey(string connector, string key, string columns) =>
+        key.Split(ConnectorStatus.BeforeSalt, 2) is [var mask, _]
+            ? $"{mask}{ConnectorStatus.BeforeSalt}{{env: {Secret.Placeholder("CONNECTOR", $"{connector}_salt_{columns}")["env"]}}}"
+            : key;
+
     // A worker answers a change before it carries it out. Until then, the status does not tell whether the connector will run.
     private async Task<ConnectorStatus[]> ListAsync(ConnectApi api, Func<string, bool> matters, CancellationToken cancellation)
     {
@@ -104,6 +118,9 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
         Dictionary<string, string> config = new([
             .. wanted.Plain,
             .. wanted.Secrets.Select(static secret => KeyValuePair.Create(secret.Key, secret.Value.Reveal())),
+            .. wanted.Masks.Select(static mask =>
+                KeyValuePair.Create(mask.Key + ConnectorStatus.BeforeSalt + mask.Salt.Reveal(), mask.Columns)
+            ),
         ]);
         List<FieldChange> fields =
         [
@@ -114,7 +131,7 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             select wanted.Secrets.TryGetValue(key, out Secret? secret)
                 ? new FieldChange(key, before is null ? null : ConnectorStatus.Hidden, $"{secret}")
                 : new FieldChange(
-                    key,
+                    ConnectorStatus.ShownKey(key),
                     before is null ? null : ConnectorStatus.Shown(key, before),
                     after is null ? null : ConnectorStatus.Shown(key, after)
                 ),
@@ -192,7 +209,7 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
             from entry in connector.Config
             where entry.Key is not ("name" or "connector.class")
             select (
-                entry.Key,
+                ExportedKey(connector.Name, entry.Key, entry.Value),
                 ConnectorStatus.Shown(entry.Key, entry.Value) == entry.Value
                     ? (JsonNode)entry.Value
                     : Secret.Placeholder("CONNECTOR", $"{connector.Name}_{entry.Key}")
@@ -206,5 +223,8 @@ internal sealed class ConnectorKind(ConnectApi? connect) : ResourceKind
         public Dictionary<string, string> Plain { get; } = [];
 
         public Dictionary<string, Secret> Secrets { get; } = [];
+
+        /// <summary>Gets the hashing masks whose salt is a secret, each with its key up to the salt.</summary>
+        public List<(string Key, Secret Salt, string Columns)> Masks { get; } = [];
     }
 }

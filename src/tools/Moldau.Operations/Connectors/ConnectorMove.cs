@@ -34,20 +34,22 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         "the workers use different Kafka clusters. The sink continues at the same offsets, which skips or repeats records unless "
         + "its topics have equal offsets in both, as mirrors do";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-
     /// <summary>Gets how long offsets must stay the same. Java's worker reports a connector as stopped before the last commit of its tasks.</summary>
     public TimeSpan LastCommit { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Gets how long to wait for each change of state.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
 
+    /// <summary>Gets the properties of the old worker, or null if they are not known.</summary>
+    public IReadOnlyDictionary<string, string>? OldWorker { get; init; }
+
     /// <summary>Checks that the move can be made, and changes nothing.</summary>
     /// <param name="changes">Keys to set, or with an empty value to remove.</param>
     /// <exception cref="KafkaException">It cannot.</exception>
     public async Task<MovePlan> PlanAsync(IReadOnlyDictionary<string, string> changes)
     {
-        (JsonNode oldRoot, JsonNode newRoot) = (await RootAsync(source), await RootAsync(target));
+        JsonNode oldRoot = await RootAsync(source);
+        JsonNode newRoot = await RootAsync(target);
         ConnectorStatus old = await SettledAsync(source) ?? throw Refusal($"{source.Address} has no connector '{name}'");
         ConnectorStatus? present = await SettledAsync(target);
         if (present is not null && (present.Class.Split('.')[^1] != old.Class.Split('.')[^1] || (!present.IsStopped && !old.IsStopped)))
@@ -70,18 +72,7 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         );
         if (plan.IsDone)
             return plan;
-        if (DebeziumKeys.Class.EndsWith(old.Class.Trim(), StringComparison.Ordinal))
-        {
-            DebeziumKeys keys = new(plan.Config, await DebeziumAsync(source, oldRoot), await DebeziumAsync(target, newRoot));
-            keys.Adapt();
-            plan = plan with
-            {
-                Warnings =
-                [
-                    .. keys.Remaining.Select(static what => $"the records still differ between the two versions of Debezium, {what}"),
-                ],
-            };
-        }
+        plan = plan with { Warnings = [.. plan.Warnings, .. await KeepRecordsAsync(plan, changes, oldRoot, newRoot)] };
         Apply(changes, plan, IsMoldau(newRoot));
         await target.ValidateAsync(plan.Config, cancellation);
         return plan;
@@ -96,8 +87,7 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         {
             await PrepareTargetAsync(plan);
             report($"Checked, and stored at {target.Address}, stopped.");
-            await source.SendAsync(HttpMethod.Put, PathOf(name, "stop"), null, cancellation);
-            await WaitAsync(source, "stopped", static connector => connector.IsStopped);
+            await ControlOf(source).StopAsync();
             report($"Stopped at {source.Address}.");
             JsonArray offsets = await FinalOffsetsAsync();
             bool areThere = AreEqual(offsets, await target.OffsetsAsync(name, cancellation));
@@ -106,14 +96,8 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
             report(areThere ? "Both clusters have the same offsets." : $"Copied the offsets: {offsets.ToJsonString()}");
             await target.SendAsync(HttpMethod.Put, PathOf(name, "resume"), null, cancellation);
         }
-        // A task counts as running before it has reached its system, so it is looked at twice.
-        await WaitAsync(target, "started", HasStarted);
-        await Task.Delay(LastCommit, target.Time, cancellation);
-        return await WaitAsync(target, "started", HasStarted);
+        return await ControlOf(target).AwaitStartAsync();
     }
-
-    private static bool HasStarted(ConnectorStatus connector) =>
-        connector.Worst is { IsChanging: false, State: not "STOPPED" } && (connector.Tasks.Count > 0 || connector.Own.State != "RUNNING");
 
     private static void Apply(IReadOnlyDictionary<string, string> changes, MovePlan plan, bool isToMoldau)
     {
@@ -126,7 +110,7 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         }
         if (
             isToMoldau
-            && DebeziumKeys.Class.EndsWith(plan.Old.Class.Trim(), StringComparison.Ordinal)
+            && DebeziumKeys.IsClass(plan.Old.Class)
             && plan.Config.GetValueOrDefault("plugin.name")?.Trim().ToLowerInvariant() != "pgoutput"
         )
         {
@@ -136,6 +120,53 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
             );
         }
     }
+
+    // Changes the configuration so that what is in effect stays, and returns what may still differ.
+    private async Task<List<string>> KeepRecordsAsync(
+        MovePlan plan,
+        IReadOnlyDictionary<string, string> changes,
+        JsonNode oldRoot,
+        JsonNode newRoot
+    )
+    {
+        IEnumerable<string> chosen = changes.Where(static change => change.Value.Length > 0).Select(static change => change.Key);
+        List<string> warnings = [.. new WorkerDefaults(OldWorker, IsMoldau(oldRoot)).Pin(plan.Config, plan.Old.Type, chosen)];
+        // The other keys depend on the converters.
+        foreach (string key in WorkerDefaults.Converters.Intersect(chosen))
+            plan.Config[key] = changes[key];
+        bool isDebezium1 = false;
+        if (DebeziumKeys.IsClass(plan.Old.Class))
+        {
+            PluginVersion old = await DebeziumAsync(source, oldRoot);
+            DebeziumKeys keys = new(plan.Config, old, await DebeziumAsync(target, newRoot));
+            keys.Adapt();
+            isDebezium1 = old.IsBefore(2, 0);
+            warnings.AddRange(
+                keys.Remaining.Select(static what => $"the records still differ between the two versions of Debezium, {what}")
+            );
+        }
+        bool wasLossless = await IsLosslessAsync(source, oldRoot);
+        bool isLossless = await IsLosslessAsync(target, newRoot);
+        if (isLossless && !wasLossless)
+            new LosslessDefaults(plan.Config).KeepLossy(IsMoldau(oldRoot) ? null : ReleaseOf(oldRoot), isDebezium1);
+        if (wasLossless && !isLossless)
+        {
+            warnings.AddRange(new LosslessDefaults(plan.Config).KeepLossless());
+            IEnumerable<TableState> unfinished = plan.Old.Tables.Where(static table => table.State != TableState.Streaming);
+            warnings.AddRange(
+                unfinished.Select(static table => $"{table.Name} is {table.State}, which the new cluster will neither show nor finish")
+            );
+        }
+        return warnings;
+    }
+
+    private async Task<bool> IsLosslessAsync(ConnectApi cluster, JsonNode root) =>
+        IsMoldau(root)
+        && await cluster.SendAsync(HttpMethod.Get, "connector-plugins/JsonConverter/config", null, cancellation) is JsonArray keys
+        && keys.Any(static key => $"{key?["name"]}={key?["default_value"]}" == "replace.null.with.default=false");
+
+    private ConnectorControl ControlOf(ConnectApi cluster) =>
+        new(name, cluster, cancellation) { Settling = LastCommit, Patience = Patience };
 
     private async Task PrepareTargetAsync(MovePlan plan)
     {
@@ -153,7 +184,7 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
             );
         else
             await target.SendAsync(HttpMethod.Put, PathOf(name, "config"), ToJson(plan.Config), cancellation);
-        await WaitAsync(target, "stopped", static connector => connector.IsStopped);
+        await ControlOf(target).WaitAsync("stopped", static connector => connector.IsStopped);
         // Offsets outlive their connector, so a new one can find those of an earlier life. Those that a running one shares change meanwhile.
         JsonArray found = await target.OffsetsAsync(name, cancellation);
         if (
@@ -178,7 +209,8 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
         for (TimeSpan waited = default; waited < Patience; waited += LastCommit)
         {
             await Task.Delay(LastCommit, source.Time, cancellation);
-            (JsonArray earlier, offsets) = (offsets, await source.OffsetsAsync(name, cancellation));
+            JsonArray earlier = offsets;
+            offsets = await source.OffsetsAsync(name, cancellation);
             if (AreEqual(earlier, offsets))
                 return offsets;
         }
@@ -201,22 +233,8 @@ internal sealed partial class ConnectorMove(string name, ConnectApi source, Conn
     // A worker answers a change before it carries it out, and until then nothing tells whether the connector will run.
     private async Task<ConnectorStatus?> SettledAsync(ConnectApi cluster) =>
         await cluster.FindAsync(name, cancellation) is var found && found is { Own.IsChanging: true }
-            ? await WaitAsync(cluster, "running or stopped", static connector => !connector.Own.IsChanging)
+            ? await ControlOf(cluster).WaitAsync("running or stopped", static connector => !connector.Own.IsChanging)
             : found;
-
-    private async Task<ConnectorStatus> WaitAsync(ConnectApi cluster, string state, Func<ConnectorStatus, bool> isReached)
-    {
-        for (long began = cluster.Time.GetTimestamp(); ; await Task.Delay(Pause, cluster.Time, cancellation))
-        {
-            ConnectorStatus? connector = await cluster.FindAsync(name, cancellation);
-            if (connector is not null && isReached(connector))
-                return connector;
-            if (cluster.Time.GetElapsedTime(began) > Patience)
-                throw Refusal(
-                    $"'{name}' at {cluster.Address} is not {state} after {Patience.TotalSeconds:0} s, but {connector?.Worst.State ?? "absent"}. Repeat the command to go on"
-                );
-        }
-    }
 
     private async Task<JsonNode> RootAsync(ConnectApi cluster) =>
         await cluster.SendAsync(HttpMethod.Get, "", null, cancellation) is JsonObject root && ReleaseOf(root) >= new Version(3, 6)

@@ -3,6 +3,15 @@ using System.Text.RegularExpressions;
 
 namespace Moldau.Operations.Connectors;
 
+/// <summary>Represents the state of a table that a source on Moldau's worker captures.</summary>
+/// <param name="State"><c>STREAMING</c>, <c>READING</c> or <c>INCOMPLETE</c>.</param>
+/// <param name="Cause">Why it is incomplete or waits, and what to do; empty if there is nothing to say.</param>
+internal sealed record TableState(string Name, string State, string Cause)
+{
+    public const string Streaming = "STREAMING",
+        Incomplete = "INCOMPLETE";
+}
+
 /// <summary>Represents the status of a connector's own instance, or of one of its tasks.</summary>
 /// <param name="Task">The number of the task; null for the connector.</param>
 /// <param name="Cause">The first line of the trace, and that of its root cause; empty if there is none.</param>
@@ -10,6 +19,9 @@ namespace Moldau.Operations.Connectors;
 internal sealed record JobStatus(int? Task, string State, string Worker, string Cause, IReadOnlyDictionary<string, long> Gauges)
 {
     public string Name => Task is { } number ? $"task {number}" : "connector";
+
+    /// <summary>Gets the tables of a source's task, the worst first.</summary>
+    public IReadOnlyList<TableState> Tables { get; init; } = [];
 
     /// <summary>Gets whether the job is between two states, as for a moment after each change. One that retries has a cause.</summary>
     public bool IsChanging => State == "UNASSIGNED" || (State == "RESTARTING" && Cause.Length == 0);
@@ -23,7 +35,14 @@ internal sealed record JobStatus(int? Task, string State, string Worker, string 
             $"{json?["worker_id"]}",
             $"{lines[0]} {lines.LastOrDefault(static line => line.StartsWith("Caused by:", StringComparison.Ordinal))}".TrimEnd(),
             (json?["gauges"] as JsonObject ?? []).ToDictionary(static gauge => gauge.Key, static gauge => (long)gauge.Value!)
-        );
+        )
+        {
+            Tables =
+            [
+                .. from table in json?["tables"] as JsonArray ?? []
+                select new TableState($"{table?["name"]}", $"{table?["state"]}", $"{table?["cause"]}"),
+            ],
+        };
     }
 }
 
@@ -40,12 +59,17 @@ internal sealed partial record ConnectorStatus(
 {
     public const string Hidden = "[hidden]";
 
+    /// <summary>What stands before the salt in the key of a mask.</summary>
+    public const string BeforeSalt = ".with.salt.";
+
     public string Class => Config.GetValueOrDefault("connector.class") ?? "";
 
     /// <summary>Gets the consumer group of a sink; null for a source.</summary>
     public string? Group => Type == "sink" ? Config.GetValueOrDefault("consumer.override.group.id", $"connect-{Name}") : null;
 
     public IEnumerable<JobStatus> Jobs => Tasks.Prepend(Own);
+
+    public IEnumerable<TableState> Tables => Tasks.SelectMany(static task => task.Tables);
 
     public bool IsStopped => Own.State == "STOPPED" && Tasks.Count == 0;
 
@@ -68,9 +92,14 @@ internal sealed partial record ConnectorStatus(
         );
     }
 
+    /// <summary>Returns a key as it may be shown. That of a hashing mask ends with the salt, which would let a reader try values.</summary>
+    public static string ShownKey(string key) => key.Split(BeforeSalt, 2) is [var mask, _] ? mask + BeforeSalt + Hidden : key;
+
     /// <summary>Returns a value as it may be shown. A reference to a config provider is no secret.</summary>
     public static string Shown(string key, string value) =>
-        value.Length == 0 || Reference().IsMatch(value) || !(SecretKey().IsMatch(key) || SecretInAddress().IsMatch(value)) ? value : Hidden;
+        value.Length == 0 || Reference().IsMatch(value) || !(SecretKey().IsMatch(ShownKey(key)) || SecretInAddress().IsMatch(value))
+            ? value
+            : Hidden;
 
     [GeneratedRegex(@"^\$\{[^{}]+:[^{}]+\}$")]
     private static partial Regex Reference();

@@ -52,6 +52,9 @@ internal sealed class DebeziumKeys(Dictionary<string, string> config, PluginVers
         where old.IsBefore(difference.Major, difference.Minor) != next.IsBefore(difference.Major, difference.Minor)
         select $"from {difference.Major}.{difference.Minor} on: {difference.Text}";
 
+    /// <summary>Returns whether a <c>connector.class</c> names the connector, with or without its package and its ending.</summary>
+    public static bool IsClass(string name) => name.Trim() is Class or "PostgresConnector" or "Postgres";
+
     /// <summary>Changes the configuration.</summary>
     /// <exception cref="UsageException">The records cannot be kept without a decision.</exception>
     public void Adapt()

@@ -651,6 +651,6 @@ internal static class RuleNames
     /// </summary>
     public const string ConnectorSlot = "connector-slot";
 
-    /// <summary>The publication of a PostgreSQL source lacks tables that match its filters, for example one that was created again.</summary>
-    public const string ConnectorUnpublished = "connector-unpublished";
+    /// <summary>The topic of a captured table lacks rows, values or deletes, or the publication makes the application's updates fail.</summary>
+    public const string ConnectorIncomplete = "connector-incomplete";
 }

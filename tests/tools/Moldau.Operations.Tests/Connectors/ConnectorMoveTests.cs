@@ -37,6 +37,7 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
                 ["connector.class"] = "FileStreamSource",
                 ["file"] = Input,
                 ["topic"] = "lines",
+                ["key.converter"] = "StringConverter",
                 ["value.converter"] = "StringConverter",
             }
         );
@@ -127,6 +128,42 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_connector_keeps_the_converters_of_its_old_worker_which_are_not_guessed()
+    {
+        await first.Http.PatchAsync(
+            "/connectors/read/config",
+            new StringContent("""{"key.converter": null, "key.converter.schemas.enable": "true"}""")
+        );
+        using ConnectApi source = new(first.Url, TimeSpan.FromMinutes(1), TimeProvider.System);
+        using ConnectApi target = new(second.Url, TimeSpan.FromMinutes(1), TimeProvider.System);
+        Dictionary<string, string> none = [];
+        Dictionary<string, string> worker = new()
+        {
+            ["key.converter"] = "JsonConverter",
+            ["key.converter.decimal.format"] = "NUMERIC",
+            ["value.converter"] = "Other",
+        };
+
+        UsageException refusal = await Assert.ThrowsAsync<UsageException>(() =>
+            new ConnectorMove("read", source, target, default).PlanAsync(none)
+        );
+        MovePlan plan = await new ConnectorMove("read", source, target, default) { OldWorker = worker }.PlanAsync(none);
+
+        Assert.Matches("takes key.converter from its worker.*--from-worker FILE", refusal.Message);
+        Assert.Equal(
+            [
+                "header.converter=org.apache.kafka.connect.storage.SimpleHeaderConverter",
+                "key.converter.decimal.format=NUMERIC",
+                "key.converter=JsonConverter",
+                "value.converter=StringConverter",
+            ],
+            plan.Config.Select(static entry => $"{entry.Key}={entry.Value}")
+                .Where(static line => line.Contains("converter", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task The_commands_apply_export_list_describe_and_move_connectors_without_showing_a_secret()
     {
         string file = Path.Join(folder.FullName, "connectors.yaml");
@@ -140,7 +177,7 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
               class: FileStreamSink
               tasksMax: 1
               state: stopped
-              config: {file: {{folder.FullName}}/copy, topics: lines, some.password: hunter2}
+              config: {file: {{folder.FullName}}/copy, topics: lines, some.password: hunter2, column.mask.hash.MD5.with.salt.hunter2: a.b.c}
             """
         );
         string[] cluster = ["--bootstrap", kafka.BootstrapServers, "--connect", first.Url];
@@ -153,6 +190,21 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
         await RunAsync("connector", "move", "read", "--from", first.Url, "--connect", second.Url);
         Finished listed = await RunAsync("connector", "list", "--connect", second.Url);
 
+        foreach (
+            (string command, string state) in ((string, string)[])
+                [("pause", "PAUSED"), ("stop", "STOPPED"), ("resume", "RUNNING"), ("restart", "RUNNING")]
+        )
+            Assert.Equal(
+                $"Connector read is {state}.",
+                (await RunAsync("connector", command, "read", "--connect", second.Url)).Output.Trim()
+            );
+        Finished refused = await ChildProcess.RunAsync(
+            MoldauProgram.BuiltExecutable(),
+            ["connector", "snapshot", "read", "t", "--connect", second.Url]
+        );
+
+        Assert.Contains("takes no snapshots", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("column.mask.hash.MD5.with.salt.{env: ", exported.Output, StringComparison.Ordinal);
         Assert.All([applied, exported, described], static result =>
             Assert.Contains("some.password", result.Output, StringComparison.Ordinal)
         );
@@ -197,7 +249,7 @@ public sealed class ConnectorMoveTests : IAsyncLifetime
             connectors:
               read:
                 class: FileStreamSource
-                config: {file: {{Input}}, topic: lines, value.converter: StringConverter}
+                config: {file: {{Input}}, topic: lines, key.converter: StringConverter, value.converter: StringConverter}
             """
         );
         ResourceTarget target = new(kafka.Client, default) { Warn = Assert.Fail };

@@ -17,7 +17,11 @@ public sealed class ConnectorRuleTests
     [InlineData("JdbcSink", """{"id":0,"state":"RUNNING"},{"id":1,"state":"FAILED","trace":"x"}""", "Critical connector-failed")]
     [InlineData(DebeziumKeys.Class, """{"id":0,"state":"RUNNING","gauges":{"retained_wal_bytes":1000000}}""", "")]
     [InlineData(DebeziumKeys.Class, """{"id":0,"state":"RUNNING","gauges":{"retained_wal_bytes":2000000000}}""", "Warning connector-slot")]
-    [InlineData(DebeziumKeys.Class, """{"id":0,"state":"RUNNING","gauges":{"unpublished_tables":1}}""", "Warning connector-unpublished")]
+    [InlineData(
+        DebeziumKeys.Class,
+        """{"id":0,"state":"RUNNING","tables":[{"name":"a.b","state":"INCOMPLETE"}]}""",
+        "Critical connector-incomplete"
+    )]
     [InlineData("PostgresConnector", """{"id":0,"state":"FAILED","trace":"x"}""", "Critical connector-failed, Warning connector-slot")]
     public void A_connector_that_Connect_calls_running_is_judged_by_its_tasks(string plugin, string tasks, string findings)
     {

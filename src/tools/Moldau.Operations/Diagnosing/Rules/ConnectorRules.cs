@@ -4,17 +4,16 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds connectors whose tasks do not run, slots of PostgreSQL that hold back its WAL, and tables that it does not send.</summary>
+/// <summary>Finds connectors whose tasks do not run, slots of PostgreSQL that hold back its WAL, and captured tables that are incomplete.</summary>
 internal static class ConnectorRules
 {
     // PostgreSQL's default max_wal_size. Volumes are sized for that, and a slot has no limit by default.
     private const long RetainedWalBytesMax = 1L << 30;
+    private const int NamedTablesMax = 10;
 
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         (evidence.Connectors ?? [])
-            .SelectMany(connector =>
-                (Finding?[])[OfTasks(connector, evidence), OfSlot(connector, evidence), OfPublication(connector, evidence)]
-            )
+            .SelectMany(connector => (Finding?[])[OfTasks(connector, evidence), OfSlot(connector, evidence), OfTables(connector, evidence)])
             .OfType<Finding>();
 
     /// <summary>Returns whether a group is that of a sink with a finding of its own. Each retry of its tasks leaves the group.</summary>
@@ -36,9 +35,10 @@ internal static class ConnectorRules
                 Subject.Connector(connector.Name),
                 $"Connector {connector.Name} has failed in its {(job.Task is null ? "own instance" : job.Name)}: {job.Cause}",
                 [
+                    new("Remove the cause.", Describe(connector, evidence)),
                     new(
-                        $"Remove the cause. Then send POST /{ConnectApi.PathOf(connector.Name, "restart")}?includeTasks=true&onlyFailed=true.",
-                        Describe(connector, evidence)
+                        "Then restart the connector.",
+                        ShellCommand.Of("connector restart", connector.Name).With("--connect", evidence.Options.Connect!.Address)
                     ),
                 ]
             ),
@@ -58,11 +58,7 @@ internal static class ConnectorRules
         long retained = connector.Tasks.Select(static task => task.Gauges.GetValueOrDefault("retained_wal_bytes")).DefaultIfEmpty().Max();
         bool rests =
             connector.Worst.State is "FAILED" or "PAUSED" or "STOPPED" || connector.Worst is { State: "RESTARTING", Cause.Length: > 0 };
-        if (
-            connector.Class.Length == 0
-            || !DebeziumKeys.Class.EndsWith(connector.Class, StringComparison.Ordinal)
-            || (!rests && retained < RetainedWalBytesMax)
-        )
+        if (!DebeziumKeys.IsClass(connector.Class) || (!rests && retained < RetainedWalBytesMax))
             return null;
         string slot = connector.Config.GetValueOrDefault("slot.name") ?? "debezium";
         return new(
@@ -84,16 +80,27 @@ internal static class ConnectorRules
         );
     }
 
-    private static Finding? OfPublication(ConnectorStatus connector, Evidence evidence) =>
-        connector.Tasks.Sum(static task => task.Gauges.GetValueOrDefault("unpublished_tables")) is > 0 and var tables
-            ? new(
-                RuleNames.ConnectorUnpublished,
-                Severity.Warning,
-                Subject.Connector(connector.Name),
-                $"Connector {connector.Name} gets no changes of {Numbers.Of(tables, "table")} that it should capture. Its worker's log has the names.",
-                [new("Add them to the publication, and take a snapshot for the changes that were missed.", Describe(connector, evidence))]
-            )
-            : null;
+    private static Finding? OfTables(ConnectorStatus connector, Evidence evidence)
+    {
+        TableState[] tables = [.. connector.Tables.Where(static table => table.State == TableState.Incomplete)];
+        if (tables is not [var first, ..])
+            return null;
+        string names =
+            string.Join(", ", tables.Take(NamedTablesMax).Select(static table => table.Name))
+            + (tables.Length > NamedTablesMax ? ", …" : "");
+        return new(
+            RuleNames.ConnectorIncomplete,
+            Severity.Critical,
+            Subject.Connector(connector.Name),
+            $"Connector {connector.Name} cannot keep {Numbers.Of(tables.Length, "table")} complete: {names}. {first.Name}: {first.Cause}",
+            [
+                new(
+                    "Remove the cause of each table. Where the connector can fill the gap, it then does so by itself.",
+                    Describe(connector, evidence)
+                ),
+            ]
+        );
+    }
 
     private static ShellCommand Describe(ConnectorStatus connector, Evidence evidence) =>
         ShellCommand.Of("connector describe", connector.Name).With("--connect", evidence.Options.Connect!.Address);
