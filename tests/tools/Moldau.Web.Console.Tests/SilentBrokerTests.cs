@@ -87,6 +87,7 @@ public sealed class SilentBrokerTests
     }
 
     [Fact]
+    [Trait("category", "full")]
     public async Task With_two_of_three_brokers_down_pages_neither_blame_the_third_nor_say_that_there_is_nothing()
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
