@@ -30,6 +30,23 @@ public sealed class ConnectorPageTests
     }
 
     [Fact]
+    public async Task An_incomplete_table_is_shown_with_its_cause()
+    {
+        var table = new JsonObject
+        {
+            ["name"] = "public.orders",
+            ["state"] = "INCOMPLETE",
+            ["cause"] = $"{JavaWorker.Password} is refused",
+        };
+        var worker = new JavaWorker { TaskState = "RUNNING", Tables = new JsonArray(table) };
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = worker.Open() });
+
+        string page = await cluster.Browser.PageAsync(Address);
+
+        Assert.Equal(["public.orders", "incomplete", "[hidden] is refused"], PageText.Rows(page)[2]);
+    }
+
+    [Fact]
     public async Task The_overview_is_not_healthy_while_a_connector_has_failed_or_its_worker_is_down()
     {
         var worker = new JavaWorker();

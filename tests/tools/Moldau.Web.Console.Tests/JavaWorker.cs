@@ -16,6 +16,9 @@ internal sealed class JavaWorker : HttpMessageHandler
 
     public bool IsDown { get; set; }
 
+    /// <summary>Gets the states of tables, which Moldau's worker adds to the status of a task.</summary>
+    public JsonArray? Tables { get; init; }
+
     /// <summary>Gets the requests that have changed something.</summary>
     public List<string> Orders { get; } = [];
 
@@ -64,6 +67,8 @@ internal sealed class JavaWorker : HttpMessageHandler
             ["state"] = TaskState,
             ["worker_id"] = "w:8083",
         };
+        if (Tables is not null)
+            task["tables"] = Tables.DeepClone();
         if (TaskState == "FAILED")
             task["trace"] = $"ConnectException: Exiting\n\tat a\nCaused by: {Password} is refused\n\tat b";
         return new JsonObject

@@ -35,6 +35,11 @@ internal static class ConnectorPage
         );
         html.Write($"<h2>Tasks</h2>");
         JobsOf(connector).Write(html, "");
+        if (connector.Tables.Any())
+        {
+            html.Write($"<h2>Tables</h2>");
+            TablesOf(connector).Write(html, "");
+        }
         if (reading is not null)
         {
             html.Write($"<h2>Consumer group</h2>");
@@ -78,6 +83,22 @@ internal static class ConnectorPage
         foreach (JobStatus job in connector.Jobs)
             jobs.Add(new Cell(job.Name), ConnectorsPage.StateOf(job), Cell.Of(job.Worker), Cell.Of(job.Cause) with { IsLong = true });
         return jobs;
+    }
+
+    private static Table TablesOf(ConnectorStatus connector)
+    {
+        Table tables = new(new("Table", "table"), new("State", "state"), new("Cause", "cause"));
+        foreach ((string name, string state, string cause) in connector.Tables)
+        {
+            Tone tone = state switch
+            {
+                TableState.Streaming => Tone.Good,
+                TableState.Incomplete => Tone.Bad,
+                _ => Tone.Warning,
+            };
+            tables.Add(new Cell(name), new Cell(state.ToLowerInvariant()) { Tone = tone }, Cell.Of(cause) with { IsLong = true });
+        }
+        return tables;
     }
 
     private static void WriteGroup(Html html, PageRequest page, GroupTable groups)
