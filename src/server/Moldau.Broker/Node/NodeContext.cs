@@ -142,6 +142,9 @@ internal sealed class NodeContext(
     /// </summary>
     public IObjectStore? Store { get; set; }
 
+    /// <summary>Gets how many records of share groups wait on this node.</summary>
+    public Sharing.ShareWaits ShareWaits { get; } = new();
+
     /// <summary>Gets the quotas of clients.</summary>
     public QuotaEnforcer Quotas { get; } = new(options.Values, scheduler.Time);
 

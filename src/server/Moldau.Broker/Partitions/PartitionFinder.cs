@@ -39,6 +39,9 @@ internal sealed class PartitionFinder(IPartitionTable partitions, MetadataCache 
     /// <summary>Returns the name of a topic, whether or not this node has its partitions; null if there is no such topic.</summary>
     public string? NameOf(Uuid topicId) => metadata.Image.Topics.Find(topicId)?.Name;
 
+    /// <summary>Returns the id of a topic; zero if it does not exist.</summary>
+    public Uuid IdOf(string topic) => metadata.Image.Topics.Find(topic)?.Id ?? Uuid.Zero;
+
     /// <summary>Returns the message, with the remedy, for the error with which a partition has not admitted a batch.</summary>
     public string Explain(IPartition hosted, ErrorCode error) =>
         error == ErrorCode.InvalidRecord ? RegistryTopic.Refusal : MirrorRules.Explain(metadata.Image, hosted.Name.Topic);

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
-using Moldau.Coordinators.Sharing.State;
+using Moldau.Coordinators.Sharing;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Broker.Sharing;
 
-/// <summary>Represents a batch for a dead letter topic, with Kafka's headers (KIP-1191).</summary>
+/// <summary>Represents a batch for a dead letter topic, whose records have their own headers, and then Kafka's (KIP-1191).</summary>
 /// <remarks>A record without its key or value has a header that says what is missing: it would otherwise look like a tombstone.</remarks>
 /// <param name="Records">The batch.</param>
 /// <param name="Last">The offset of the last record that it stands for.</param>
@@ -30,12 +30,12 @@ internal sealed record DeadLetterBatch(
     /// <param name="source">Where the records are from.</param>
     /// <param name="dead">The records.</param>
     /// <param name="cause">Why they were not processed.</param>
-    /// <param name="originals">Their keys and values.</param>
+    /// <param name="originals">Their keys, values and headers.</param>
     /// <param name="extent">How much of them is wanted.</param>
     /// <param name="nowMs">The time.</param>
     public static DeadLetterBatch Write(
         HostedSharePartition source,
-        DeliveryBatch dead,
+        DeadRecords dead,
         string cause,
         DeadLetterOriginals originals,
         DeadLetterExtent extent,
@@ -46,17 +46,18 @@ internal sealed record DeadLetterBatch(
             offset = dead.FirstOffset;
         OriginalRecord? first = originals.Find(offset);
         // Without compression such a record may be too large even for a request.
-        bool isLarge = (long)(first?.Key?.Length ?? 0) + (first?.Value?.Length ?? 0) > BatchBytes;
+        bool isLarge = (long)(first?.Key?.Length ?? 0) + (first?.Value?.Length ?? 0) + (first?.HeaderBytes ?? 0) > BatchBytes;
         CompressionType compression = isLarge && extent.Compression == CompressionType.None ? CompressionType.Gzip : extent.Compression;
         List<(long Offset, string Text)> omissions = [];
         using var batch = new RecordBatchBuilder(new RecordBatchOptions { Compression = compression });
         for (; offset <= last; offset++)
         {
             OriginalRecord? original = originals.Find(offset);
-            byte[]? key = extent.Content >= DeadLetterContent.Key ? original?.Key : null,
-                value = extent.Content >= DeadLetterContent.KeyAndValue ? original?.Value : null;
-            string? omitted = original is null ? $"key, value ({originals.Absence})" : Omitted(original, key, value);
-            RecordHeader[] headers = Headers(source, offset, dead.DeliveryCount, cause, omitted);
+            OriginalRecord? kept = extent.Content >= DeadLetterContent.KeyAndHeaders ? original : null;
+            byte[]? key = kept?.Key;
+            byte[]? value = extent.Content == DeadLetterContent.All ? kept?.Value : null;
+            string? omitted = original is null ? $"key, value ({originals.Absence})" : Omitted(original, extent.Content);
+            RecordHeader[] headers = [.. kept?.Headers ?? [], .. Headers(source, offset, dead.DeliveryCount, cause, omitted)];
             if (!batch.HasRoomFor(BatchBytes, nowMs, key, value, headers))
                 break;
             batch.Append(nowMs, key, value, headers);
@@ -67,11 +68,16 @@ internal sealed record DeadLetterBatch(
         return new(batch.BuildArray(), offset - 1, batch.Count, omissions, compression, first?.Compression ?? CompressionType.None);
     }
 
-    private static string? Omitted(OriginalRecord original, byte[]? key, byte[]? value)
+    private static string? Omitted(OriginalRecord original, DeadLetterContent content)
     {
-        string? ofKey = key is null && original.Key is not null ? $"key ({original.Key.Length} bytes)" : null,
-            ofValue = value is null && original.Value is not null ? $"value ({original.Value.Length} bytes)" : null;
-        return ofKey is not null && ofValue is not null ? $"{ofKey}, {ofValue}" : ofKey ?? ofValue;
+        List<string> parts = [];
+        if (content == DeadLetterContent.None && original.Key is not null)
+            parts.Add($"key ({original.Key.Length} bytes)");
+        if (content != DeadLetterContent.All && original.Value is not null)
+            parts.Add($"value ({original.Value.Length} bytes)");
+        if (content == DeadLetterContent.None && original.Headers.Length > 0)
+            parts.Add($"headers ({original.HeaderBytes} bytes)");
+        return parts.Count > 0 ? string.Join(", ", parts) : null;
     }
 
     private static RecordHeader[] Headers(HostedSharePartition source, long offset, short deliveries, string cause, string? omitted)
@@ -95,8 +101,8 @@ internal sealed record DeadLetterBatch(
 internal enum DeadLetterContent
 {
     None,
-    Key,
-    KeyAndValue,
+    KeyAndHeaders,
+    All,
 }
 
 /// <summary>Specifies how much a batch for a dead letter topic has at most.</summary>
@@ -105,7 +111,7 @@ internal enum DeadLetterContent
 /// <param name="Compression">Its compression.</param>
 internal readonly record struct DeadLetterExtent(
     int Records,
-    DeadLetterContent Content = DeadLetterContent.KeyAndValue,
+    DeadLetterContent Content = DeadLetterContent.All,
     CompressionType Compression = CompressionType.None
 )
 {

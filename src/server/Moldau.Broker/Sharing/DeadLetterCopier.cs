@@ -1,11 +1,11 @@
-using Moldau.Coordinators.Sharing.State;
+using Moldau.Coordinators.Sharing;
 using Moldau.Runtime;
 
 namespace Moldau.Broker.Sharing;
 
 /// <summary>
 /// Copies the dead letters of a share partition, and tries again until that works or the group has no dead letter topic any more. They stay
-/// in its state meanwhile, so that the partition stalls once they hold back as many records as may be in flight. Thread-safe.
+/// in its state meanwhile, so that the partition stalls once they are as many as may be unfinished. Thread-safe.
 /// </summary>
 internal sealed class DeadLetterCopier(
     HostedSharePartition source,
@@ -30,7 +30,7 @@ internal sealed class DeadLetterCopier(
         ShareSettings group = settings.Of(source.Key.GroupId);
         if (!group.Limits.HasDeadLetters)
             source.DropDeadLetters();
-        IReadOnlyList<DeliveryBatch> waiting = source.FindDeadLetters();
+        IReadOnlyList<DeadRecords> waiting = source.FindDeadLetters();
         // After a failure, one write shows whether the topic works again.
         Task<string?>[] copies =
         [

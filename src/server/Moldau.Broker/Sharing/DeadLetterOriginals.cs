@@ -5,7 +5,7 @@ using Moldau.Protocol.Compression;
 
 namespace Moldau.Broker.Sharing;
 
-/// <summary>Represents the keys and values of records that are copied to a dead letter topic.</summary>
+/// <summary>Represents the keys, values and headers of records that are copied to a dead letter topic.</summary>
 internal sealed class DeadLetterOriginals
 {
     /// <summary>
@@ -90,14 +90,27 @@ internal sealed class DeadLetterOriginals
                 return;
             }
 
-            records[record.Offset] = new OriginalRecord(record.Key.ToArray(), record.Value.ToArray(), compression);
-            size += record.Key.Memory.Length + record.Value.Memory.Length;
+            records[record.Offset] = new OriginalRecord(record.Key.ToArray(), record.Value.ToArray(), OwnHeaders(record), compression);
+            size += record.SizeInBytes;
         }
     }
+
+    // A record that was a dead letter before would otherwise name two origins. The bytes are copied, because the reader reuses its buffer.
+    private static RecordHeader[] OwnHeaders(in Record record) =>
+        [
+            .. record
+                .Headers.ToArray()
+                .Where(static header => !header.Key.Span.StartsWith("__dlq."u8))
+                .Select(static header => new RecordHeader(header.Key.ToArray(), header.Value.ToArray())),
+        ];
 }
 
 /// <summary>Represents a record that a share group could not process.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
+/// <param name="Headers">The headers, without those of an earlier failure.</param>
 /// <param name="Compression">The compression of its batch.</param>
-internal sealed record OriginalRecord(byte[]? Key, byte[]? Value, CompressionType Compression);
+internal sealed record OriginalRecord(byte[]? Key, byte[]? Value, RecordHeader[] Headers, CompressionType Compression)
+{
+    public long HeaderBytes => Headers.Sum(static header => (long)header.Key.Length + header.Value.Length);
+}

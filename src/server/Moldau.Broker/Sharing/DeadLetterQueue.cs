@@ -4,7 +4,7 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
 using Moldau.Client;
-using Moldau.Coordinators.Sharing.State;
+using Moldau.Coordinators.Sharing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -34,12 +34,7 @@ internal sealed class DeadLetterQueue(
 
     /// <summary>Writes records, and tells their partition of each batch that is committed.</summary>
     /// <returns>Why some of them were not written; null if all were.</returns>
-    public async Task<string?> CopyAsync(
-        HostedSharePartition source,
-        DeliveryBatch dead,
-        ShareSettings group,
-        CancellationToken cancellation
-    )
+    public async Task<string?> CopyAsync(HostedSharePartition source, DeadRecords dead, ShareSettings group, CancellationToken cancellation)
     {
         string? reason;
         try
@@ -74,7 +69,7 @@ internal sealed class DeadLetterQueue(
 
     private async Task<string?> CopyAllAsync(
         HostedSharePartition source,
-        DeliveryBatch dead,
+        DeadRecords dead,
         ShareSettings group,
         CancellationToken cancellation
     )
@@ -115,16 +110,14 @@ internal sealed class DeadLetterQueue(
 
     private async Task<DeadLetterBatch> ReadAsync(
         HostedSharePartition source,
-        DeliveryBatch dead,
+        DeadRecords dead,
         ShareSettings group,
         DeadLetterExtent extent,
         CancellationToken cancellation
     )
     {
-        string cause =
-            dead.DeliveryCount >= group.Limits.DeliveryLimit
-                ? "Offset delivery count exceeded the threshold."
-                : "Offset rejected by client.";
+        bool isExhausted = dead.DeliveryCount >= group.Limits.DeliveryLimit;
+        string cause = dead.Cause ?? (isExhausted ? "Offset delivery count exceeded the threshold." : "Offset rejected by client.");
         long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         DeadLetterBatch? batch = null;
         if (!group.CopiesRecords)

@@ -9,12 +9,12 @@ using Moldau.Runtime;
 namespace Moldau.Broker.Sharing;
 
 /// <summary>
-/// Represents a share partition on the leader of the partition: writes the changes of its state to the share coordinator, and ends locks in
-/// time. Thread-safe: a lock guards the state, and is never held during a write or an await.
+/// Represents a share partition on the leader of the partition: writes the changes of its state to the share coordinator, and ends locks and
+/// waits in time. Thread-safe: a lock guards the state, and is never held during a write or an await.
 /// </summary>
 /// <remarks>
 /// Ends when this node does not lead any more, when the coordinator has another state (<see cref="ShareStateLease"/>), and when the
-/// group has no members here. The next fetch loads it again.
+/// group has neither members nor waiting records here. The next fetch loads it again.
 /// </remarks>
 internal sealed class HostedSharePartition(
     SharePartitionKey key,
@@ -66,6 +66,16 @@ internal sealed class HostedSharePartition(
 
     /// <summary>Gets the number of records that have to be copied to the dead letter queue.</summary>
     public long WaitingDeadLetters => FindDeadLetters().Sum(static batch => batch.LastOffset - batch.FirstOffset + 1);
+
+    /// <summary>Gets the number of records that wait for the end of their back-off.</summary>
+    public long WaitingRecords
+    {
+        get
+        {
+            lock (gate)
+                return partition?.WaitingRecords ?? 0;
+        }
+    }
 
     /// <summary>Gets the error of the load that a fetch has to be told.</summary>
     public ErrorCode LoadError { get; private set; }
@@ -170,14 +180,11 @@ internal sealed class HostedSharePartition(
         return window is { } found ? new ShareLogReader(log, group).BytesFrom(found.First) : 0;
     }
 
-    /// <summary>
-    /// Returns the number of offsets from the first record that is not processed to the last one that was delivered, and the number of
-    /// ranges whose records have the same state.
-    /// </summary>
+    /// <summary>Returns the number of records that count towards the group's limit, and that of the ranges in the state.</summary>
     public (long Records, int Ranges) InFlight()
     {
         lock (gate)
-            return partition is { } loaded ? (loaded.EndOffset - loaded.StartOffset, loaded.RangeCount) : (0, 0);
+            return partition is { } loaded ? (loaded.InFlight(Limits), loaded.RangeCount) : (0, 0);
     }
 
     /// <summary>Handles what a member says of records. Completes when that is written.</summary>
@@ -203,7 +210,17 @@ internal sealed class HostedSharePartition(
     }
 
     /// <summary>Frees the records that a member has locked.</summary>
-    public void Release(string member) => ChangeAndSave(() => partition?.Release(member, Limits));
+    public void Release(string member, SessionEnd end) =>
+        ChangeAndSave(() =>
+        {
+            if (partition is null)
+                return;
+            if (end == SessionEnd.Closed)
+                partition.Release(member, Limits);
+            else
+                partition.Abandon(NowMs, member, Limits);
+            ExpireDue();
+        });
 
     /// <summary>Begins to write what has changed, if anything has.</summary>
     public void Save()
@@ -234,14 +251,14 @@ internal sealed class HostedSharePartition(
     public Task RenewLeaseAsync() => Confirm()?.Outcome ?? Task.CompletedTask;
 
     /// <summary>Returns the records that have to be copied to the dead letter queue.</summary>
-    public IReadOnlyList<DeliveryBatch> FindDeadLetters()
+    public IReadOnlyList<DeadRecords> FindDeadLetters()
     {
         lock (gate)
             return HasEnded ? [] : [.. partition?.DeadLetters ?? []];
     }
 
     /// <summary>Called when records have been copied to the dead letter queue.</summary>
-    public void DeadLettersCopied(DeliveryBatch batch) => ChangeAndSave(() => partition!.DeadLettersCopied(batch));
+    public void DeadLettersCopied(DeadRecords batch) => ChangeAndSave(() => partition!.DeadLettersCopied(batch));
 
     /// <summary>Gives up the records that wait for the dead letter queue.</summary>
     public void DropDeadLetters() => ChangeAndSave(() => partition!.DropDeadLetters());
@@ -320,7 +337,7 @@ internal sealed class HostedSharePartition(
         lock (gate)
         {
             isReading = false;
-            wakes = isContended || (read.Acquired.Count == 0 && partition!.StartOffset > window.First);
+            wakes = isContended || (read.Acquired.Count == 0 && partition!.FindWork(1, Limits)?.First > window.First);
             isContended = false;
         }
 
@@ -491,6 +508,7 @@ internal sealed class HostedSharePartition(
     private void ExpireDue()
     {
         ExpiredLocks += partition!.ExpireLocks(NowMs, Limits);
+        partition.EndWaits(NowMs);
         if (partition.NextExpiryMs is { } next)
             ExpireAt(next);
     }

@@ -29,17 +29,23 @@ internal sealed class ShareGroupSettings(DynamicConfig config, MetadataCache met
     {
         MetadataImage image = metadata.Image;
         Known? current = known;
-        if (current is null || !ReferenceEquals(current.Configs, image.Configs) || !ReferenceEquals(current.Features, image.Features))
-            known = current = new Known(image.Configs, image.Features, Read(image, Nothing));
+        if (current?.IsOf(image) != true)
+            known = current = new Known(image.Configs, image.Features, image.Cluster, Read(image, Nothing));
         IReadOnlyDictionary<string, string> own = image.Configs.Of(new ConfigResource(ConfigResourceType.Group, groupId));
         return own.Count == 0 ? current.Default : current.Groups.GetOrAdd(groupId, _ => Read(image, own));
     }
 
-    private ShareSettings Read(MetadataImage image, IReadOnlyDictionary<string, string> own) =>
-        ShareSettings.From(config.LayersOf(image.Configs).Group(own), config.Current.Values, HasDeadLetters(image));
+    private ShareSettings Read(MetadataImage image, IReadOnlyDictionary<string, string> own)
+    {
+        var group = ShareSettings.From(config.LayersOf(image.Configs).Group(own), config.Current.Values, HasDeadLetters(image));
+        return group with { Limits = group.Limits with { CountsUnfinished = image.Cluster.JoinsShareRanges() } };
+    }
 
-    private sealed record Known(ConfigurationsImage Configs, FeaturesImage Features, ShareSettings Default)
+    private sealed record Known(ConfigurationsImage Configs, FeaturesImage Features, ClusterImage Cluster, ShareSettings Default)
     {
         public ConcurrentDictionary<string, ShareSettings> Groups { get; } = new(StringComparer.Ordinal);
+
+        public bool IsOf(MetadataImage image) =>
+            ReferenceEquals(Configs, image.Configs) && ReferenceEquals(Features, image.Features) && ReferenceEquals(Cluster, image.Cluster);
     }
 }

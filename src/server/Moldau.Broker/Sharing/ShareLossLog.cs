@@ -14,6 +14,19 @@ internal sealed class ShareLossLog(EventLog events, ShareStatistics statistics)
     /// <summary>Reports a loss.</summary>
     public void Add(string groupId, TopicPartition partition, in ShareLoss loss, ShareLimits limits)
     {
+        // The member knows what it has rejected, so that is no loss for a monitor to raise an alert about.
+        if (loss.Cause == ShareLossCause.Rejected)
+        {
+            events.Add(
+                EventCatalog
+                    .RecordsRejected.Of(groupId)
+                    .With(EventField.Topic, partition.Topic)
+                    .With(EventField.Partition, partition.Partition)
+                    .With(EventField.Offset, loss.LastOffset)
+            );
+            return;
+        }
+
         statistics.Of(groupId).Add(loss);
         Occurrence occurrence =
             loss.Cause == ShareLossCause.DeliveryLimit

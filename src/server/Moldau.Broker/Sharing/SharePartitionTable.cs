@@ -19,6 +19,7 @@ internal sealed class SharePartitionTable(
 ) : IMetadataObserver
 {
     private readonly ConcurrentDictionary<SharePartitionKey, HostedSharePartition> shares = new();
+    private readonly ConcurrentDictionary<HostedSharePartition, bool> retiring = new();
     private volatile bool isStopped;
 
     /// <summary>Gets the share partitions that have not ended, with those that are being loaded.</summary>
@@ -66,17 +67,18 @@ internal sealed class SharePartitionTable(
     }
 
     /// <summary>
-    /// Frees the records that a member has locked. Without other members on this node, the share partitions of the group end: its offsets
-    /// may be changed then.
+    /// Frees the records that a member has locked. Without other members on this node, the share partitions of the group end, unless
+    /// records wait in them: a member that is restarted would get those at once.
     /// </summary>
     /// <param name="groupId">The group.</param>
     /// <param name="memberId">The member.</param>
+    /// <param name="end">How its session has ended.</param>
     /// <param name="isUnused">Returns whether no member of the group is connected to this node.</param>
-    public void Release(string groupId, string memberId, Func<bool> isUnused)
+    public void Release(string groupId, string memberId, SessionEnd end, Func<bool> isUnused)
     {
         foreach ((SharePartitionKey key, HostedSharePartition share) in shares.Where(entry => entry.Key.GroupId == groupId))
         {
-            share.Release(memberId);
+            share.Release(memberId, end);
             if (isUnused())
                 _ = EndUnusedAsync(key, share, isUnused);
         }
@@ -121,7 +123,25 @@ internal sealed class SharePartitionTable(
     private async Task EndUnusedAsync(SharePartitionKey key, HostedSharePartition share, Func<bool> isUnused)
     {
         await share.SettledAsync();
-        if (isUnused() && shares.TryRemove(KeyValuePair.Create(key, share)))
+        // One loop for a share partition, however many members come and go.
+        if (!retiring.TryAdd(share, true))
+            return;
+        try
+        {
+            while (isUnused() && !share.HasEnded && share.WaitingRecords > 0)
+            {
+                await scheduler.Delay(Limits.ShareStateLease);
+                // Without members, nothing else would notice that the group was reset or deleted.
+                await share.RenewLeaseAsync();
+            }
+        }
+        finally
+        {
+            retiring.TryRemove(share, out _);
+        }
+
+        await share.SettledAsync();
+        if (isUnused() && share.WaitingRecords == 0 && shares.TryRemove(KeyValuePair.Create(key, share)))
             share.End();
     }
 }

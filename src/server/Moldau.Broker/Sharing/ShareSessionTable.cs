@@ -61,7 +61,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
     }
 
     /// <summary>Ends a session, unless another one has replaced it.</summary>
-    public void End(ShareSession session)
+    public void End(ShareSession session, SessionEnd end = SessionEnd.Closed)
     {
         lock (gate)
         {
@@ -72,7 +72,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
         }
 
         session.WhenClosed.Unregister();
-        partitions.Release(session.GroupId, session.MemberId, () => !HasSessions(session.GroupId));
+        partitions.Release(session.GroupId, session.MemberId, end, () => !HasSessions(session.GroupId));
     }
 
     private bool HasSessions(string groupId)
@@ -96,7 +96,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
         var session = new ShareSession(groupId, memberId, (int)(unchecked(begunSessions++ * 2654435769u) >> 15));
         change(session);
         sessions.Add((groupId, memberId), session);
-        session.WhenClosed = closed.UnsafeRegister(_ => End(session), null);
+        session.WhenClosed = closed.UnsafeRegister(_ => End(session, SessionEnd.Lost), null);
         return session;
     }
 }

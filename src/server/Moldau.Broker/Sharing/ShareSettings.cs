@@ -15,7 +15,7 @@ internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, st
     /// <summary>Gets the topic of the dead letter queue; empty if there is none.</summary>
     public string DeadLetterTopic { get; init; } = "";
 
-    /// <summary>Gets whether the dead letter queue gets keys and values, and not only the positions of the records.</summary>
+    /// <summary>Gets whether the dead letter queue gets keys, values and headers, and not only the positions of the records.</summary>
     public bool CopiesRecords { get; init; }
 
     /// <summary>Reads the configuration of a group.</summary>
@@ -45,6 +45,7 @@ internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, st
                 ),
                 CanRenew = group.Get(GroupConfigKeys.ShareRenewAcknowledgeEnable),
                 HasDeadLetters = deadLetters.Length > 0,
+                Backoff = BackoffOf(group, node.Get(ShareGroupKeys.GroupShareMaxReleaseBackoffMs)),
             },
             group.Get(GroupConfigKeys.ShareIsolationLevel) == "read_committed",
             group.Get(GroupConfigKeys.ShareAutoOffsetReset) ?? "latest"
@@ -52,6 +53,21 @@ internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, st
         {
             DeadLetterTopic = deadLetters,
             CopiesRecords = group.Get(GroupConfigKeys.ErrorsDeadletterqueueCopyRecordEnable),
+        };
+    }
+
+    private static ReleaseBackoff BackoffOf(ConfigValues group, int boundMs)
+    {
+        int firstMs = group.Get(GroupConfigKeys.ShareReleaseBackoffMs);
+        return group.Get(GroupConfigKeys.ShareReleaseBackoffMode) switch
+        {
+            "fixed" => new ReleaseBackoff(firstMs, Doubles: false, boundMs),
+            "exponential" => new ReleaseBackoff(
+                firstMs,
+                Doubles: true,
+                Math.Min(group.Get(GroupConfigKeys.ShareReleaseBackoffMaxMs), boundMs)
+            ),
+            _ => ReleaseBackoff.Off,
         };
     }
 }

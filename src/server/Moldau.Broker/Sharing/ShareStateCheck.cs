@@ -41,12 +41,14 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         if (answer is not { Error: ErrorCode.None, State: { } state })
             return answer.Error;
         long end = state.Batches is [.., var last] ? last.LastOffset + 1 : state.StartOffset;
+        bool isInDoubt = false;
         // A log without the epoch has at most the records before it in common with the one that the group has read.
         if (found.Epoch != summary.LeaderEpoch && summary.Origin is { } origin)
         {
             EpochStart? former = log.Reader.EndOffsetForEpoch(new LeaderEpoch(origin.FormerEpoch));
             epochEnd = Math.Min(origin.Offset, former?.StartOffset ?? epochEnd);
-            if (former?.Epoch.Value != origin.FormerEpoch && Math.Min(end, epochEnd) > log.LogStartOffset)
+            isInDoubt = former?.Epoch.Value != origin.FormerEpoch && Math.Min(end, epochEnd) > log.LogStartOffset;
+            if (isInDoubt)
                 logger.ShareStartInDoubt(key.GroupId, log.Name.ToString(), end, log.LogStartOffset);
         }
 
@@ -62,6 +64,9 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
 
         long start = Math.Min(state.StartOffset, epochEnd);
         answer = await ask(new InitializeShareState(key, state.StateEpoch, start));
+        // One slow record may be followed by millions of finished ones, which the logs still have in common.
+        if (answer.Error == ErrorCode.None && !isInDoubt && start < epochEnd)
+            answer = await ask(WriteOfCommonPart(key, state, leaderEpoch, epochEnd));
         if (answer.Error != ErrorCode.None)
             return answer.Error;
         logger.ShareStateTruncated(key.GroupId, log.Name.ToString(), epochEnd, end, start);
@@ -69,5 +74,19 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         if (epochEnd > 0 && epochEnd <= log.LogStartOffset)
             logger.ShareTruncationDeleted(key.GroupId, log.Name.ToString(), epochEnd);
         return ErrorCode.None;
+    }
+
+    private static WriteShareState WriteOfCommonPart(SharePartitionKey key, ShareState state, LeaderEpoch leaderEpoch, long before)
+    {
+        DeliveryBatch[] common =
+        [
+            .. state
+                .Batches.Where(batch => batch.FirstOffset < before)
+                .Select(batch => batch with { LastOffset = Math.Min(batch.LastOffset, before - 1) }),
+        ];
+        long finished = common
+            .Where(static batch => batch.State is DeliveryState.Acknowledged or DeliveryState.Archived)
+            .Sum(static batch => batch.LastOffset - batch.FirstOffset + 1);
+        return new WriteShareState(key, state.StateEpoch, leaderEpoch, state.StartOffset, int.CreateSaturating(finished), common);
     }
 }

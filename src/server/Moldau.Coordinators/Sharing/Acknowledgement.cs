@@ -25,6 +25,9 @@ public enum AcknowledgeType : sbyte
 /// <param name="Types">One for each record, or one for all.</param>
 public readonly record struct Acknowledgement(long First, long Last, IReadOnlyList<AcknowledgeType> Types)
 {
+    /// <summary>Gets why the member releases or rejects the records; null if it does not say.</summary>
+    public string? Cause { get; init; }
+
     /// <summary>Returns the records from an offset on, as ranges with the same type.</summary>
     internal IEnumerable<(long First, long Last, AcknowledgeType Type)> RunsFrom(long offset)
     {

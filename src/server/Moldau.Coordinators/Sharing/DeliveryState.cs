@@ -23,4 +23,8 @@ internal static class DeliveryStateExtensions
 {
     /// <summary>Returns whether a record needs nothing more, so that the start of the partition may pass it.</summary>
     public static bool IsFinal(this DeliveryState state) => state is DeliveryState.Acknowledged or DeliveryState.Archived;
+
+    /// <summary>Returns the state of a range that joins two final ones. It is acknowledged only if all its records are.</summary>
+    public static DeliveryState JoinedWith(this DeliveryState state, DeliveryState other) =>
+        state == other ? state : DeliveryState.Archived;
 }

@@ -11,7 +11,7 @@ internal sealed class RecordAcquisition(RecordRangeMap ranges, ShareFetchDemand 
     private const int FewestBeforeIsolation = 2;
 
     private readonly List<AcquiredRecords> acquired = [];
-    private readonly long room = limits.RecordLocks - (ranges.End - ranges.Start);
+    private readonly long room = ranges.Room(limits);
     private long count,
         added;
     private long? isolatedLeft;

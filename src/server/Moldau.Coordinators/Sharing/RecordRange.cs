@@ -13,6 +13,12 @@ internal readonly record struct RecordRange(long First, long Last, DeliveryState
     /// <summary>Gets when the lock ends, by the clock of the operations.</summary>
     public long LockedUntilMs { get; init; }
 
+    /// <summary>Gets when the back-off of released records ends, by the clock of the operations; 0 if they do not wait.</summary>
+    public long DueMs { get; init; }
+
+    /// <summary>Gets what a member has said of records that become dead letters; null if it has not.</summary>
+    public string? Cause { get; init; }
+
     /// <summary>Gets the state that the records get when it has been written; null if they keep theirs.</summary>
     public DeliveryState? Next { get; init; }
 
@@ -27,7 +33,10 @@ internal readonly record struct RecordRange(long First, long Last, DeliveryState
     public long Count => Last - First + 1;
 
     /// <summary>Gets whether the records can be delivered.</summary>
-    public bool IsFree => State == DeliveryState.Available;
+    public bool IsFree => State == DeliveryState.Available && DueMs == 0;
+
+    /// <summary>Gets whether the records wait for the end of their back-off.</summary>
+    public bool IsWaiting => State == DeliveryState.Available && DueMs != 0;
 
     /// <summary>Gets whether a member has locked the records, and has not acknowledged them yet.</summary>
     public bool IsHeld => State == DeliveryState.Acquired && Next is null;
@@ -38,6 +47,18 @@ internal readonly record struct RecordRange(long First, long Last, DeliveryState
     /// <summary>Returns the range with another state, which no member has locked.</summary>
     public RecordRange In(DeliveryState state) => new(First, Last, state, Deliveries) { IsolatedFrom = IsolatedFrom };
 
-    public bool IsContinuedBy(in RecordRange next) =>
-        Last + 1 == next.First && this with { Last = next.Last } == next with { First = First };
+    /// <summary>Returns the range after the write of its acknowledgement has ended.</summary>
+    public RecordRange AfterWrite(bool isSaved) =>
+        isSaved ? In(Outcome) with { DueMs = DueMs, Cause = Cause } : this with { Next = null, Write = 0, DueMs = 0, Cause = null };
+
+    /// <summary>Returns one range for this and the following one; null if they differ in something that still matters.</summary>
+    public RecordRange? JoinedWith(in RecordRange next)
+    {
+        if (Last + 1 != next.First)
+            return null;
+        if (State.IsFinal() && next.State.IsFinal())
+            return new RecordRange(First, next.Last, State.JoinedWith(next.State), Math.Max(Deliveries, next.Deliveries));
+        RecordRange joined = this with { Last = next.Last };
+        return joined == next with { First = First } ? joined : null;
+    }
 }

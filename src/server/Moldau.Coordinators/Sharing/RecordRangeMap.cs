@@ -1,10 +1,11 @@
+using System.Runtime.InteropServices;
 using Moldau.Protocol;
 
 namespace Moldau.Coordinators.Sharing;
 
 /// <summary>
-/// Represents the records of a share partition between its start and its end, as ranges without gaps. Neighbours differ: a partition that is
-/// consumed in order has few ranges, whatever the number of records.
+/// Represents the records of a share partition between its start and its end, as ranges without gaps. Neighbours differ, and
+/// finished ones are joined, so that there are at most two ranges for each unfinished record, however far start and end are apart.
 /// </summary>
 internal sealed class RecordRangeMap(long start)
 {
@@ -16,7 +17,22 @@ internal sealed class RecordRangeMap(long start)
     /// <summary>Gets the offset after the last record that has been delivered.</summary>
     public long End { get; private set; } = start;
 
-    public IReadOnlyList<RecordRange> All => ranges;
+    public ReadOnlySpan<RecordRange> All => CollectionsMarshal.AsSpan(ranges);
+
+    /// <summary>Returns the number of records in the ranges that meet a condition.</summary>
+    public long Count(Func<RecordRange, bool> isCounted)
+    {
+        long count = 0;
+        foreach (ref readonly RecordRange range in All)
+            count += isCounted(range) ? range.Count : 0;
+        return count;
+    }
+
+    /// <summary>Returns how many further records may be delivered; 0 or less if none.</summary>
+    public long Room(ShareLimits limits) =>
+        limits.CountsUnfinished
+            ? Math.Min(limits.RecordLocks - Count(static range => !range.State.IsFinal()), ShareLimits.SpanMax - (End - Start))
+            : limits.RecordLocks - (End - Start);
 
     /// <summary>Adds records at the end.</summary>
     public void Append(in RecordRange next)
@@ -31,6 +47,13 @@ internal sealed class RecordRangeMap(long start)
     {
         for (int i = IndexOf(first); i < ranges.Count && ranges[i].First <= last; i++)
             yield return Cut(ranges[i], first, last);
+    }
+
+    /// <summary>Changes the ranges that meet a condition.</summary>
+    public void Change(Predicate<RecordRange> applies, Func<RecordRange, RecordRange> change)
+    {
+        if (ranges.FindIndex(applies) is >= 0 and var first)
+            Change(ranges[first].First, ranges.FindLast(applies).Last, range => applies(range) ? change(range) : range);
     }
 
     /// <summary>Changes the records between two offsets, as far as they are between start and end.</summary>
@@ -79,8 +102,8 @@ internal sealed class RecordRangeMap(long start)
 
     private static void Join(List<RecordRange> joined, in RecordRange next)
     {
-        if (joined is [.., var last] && last.IsContinuedBy(next))
-            joined[^1] = last with { Last = next.Last };
+        if (joined is [.., var last] && last.JoinedWith(next) is { } both)
+            joined[^1] = both;
         else
             joined.Add(next);
     }

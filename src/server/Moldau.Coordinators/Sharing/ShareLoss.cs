@@ -11,6 +11,9 @@ public enum ShareLossCause
 
     /// <summary>They were waiting for the dead letter topic when it was unset.</summary>
     DeadLettersUnset,
+
+    /// <summary>A member has rejected them, and the group has no dead letter topic.</summary>
+    Rejected,
 }
 
 /// <summary>Represents records that a share partition has given up.</summary>

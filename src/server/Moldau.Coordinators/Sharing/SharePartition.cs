@@ -11,16 +11,22 @@ namespace Moldau.Coordinators.Sharing;
 /// An acknowledgement takes effect when it is written: <see cref="TakeWrite"/> returns everything that has changed since the last write, and
 /// <see cref="WriteEnded"/> completes it. There is one write at a time, so that the coordinator gets them in order. Until then the lock of
 /// the records cannot expire; if the write fails, they are locked as before, or free if the time is over. Locks are not written: after a
-/// change of the leader, records that were locked are delivered again.
+/// change of the leader, records that were locked are delivered again. Nor are waits, which end with the leader.
 /// </remarks>
 public sealed class SharePartition
 {
+    /// <summary>The most offsets of other records that a fetch reads between two of its own.</summary>
+    private const int GapMax = 500;
+
     private readonly RecordRangeMap ranges;
     private List<DeliveryBatch> acknowledged = [];
 
     // What has changed without an acknowledgement stays so if the write fails, and is written again.
     private List<DeliveryBatch> changed = [],
         writing = [];
+
+    // Markers and gaps between acquired records. They cause no write, and go with the next one.
+    private readonly List<DeliveryBatch> passed = [];
 
     // The start also moves without a change of records: when records are deleted, and over those of a write that seemed to have failed.
     private long savedStart,
@@ -56,43 +62,68 @@ public sealed class SharePartition
     /// <summary>Gets the offset after the last record that has been delivered.</summary>
     public long EndOffset => ranges.End;
 
-    /// <summary>Gets when the next lock expires, by the clock of the operations; null if there is none.</summary>
-    public long? NextExpiryMs => ranges.All.Where(static range => range.IsHeld).Min(static range => (long?)range.LockedUntilMs);
+    /// <summary>Gets when the next lock or wait ends, by the clock of the operations; null if there is none.</summary>
+    public long? NextExpiryMs
+    {
+        get
+        {
+            long next = long.MaxValue;
+            foreach (ref readonly RecordRange range in ranges.All)
+            {
+                if (range.IsHeld)
+                    next = Math.Min(next, range.LockedUntilMs);
+                else if (range.IsWaiting)
+                    next = Math.Min(next, range.DueMs);
+            }
+
+            return next == long.MaxValue ? null : next;
+        }
+    }
 
     /// <summary>Gets the number of ranges between the offsets whose records have the same state.</summary>
-    public int RangeCount => ranges.All.Count;
+    public int RangeCount => ranges.All.Length;
+
+    /// <summary>Gets the number of records that wait for the end of their back-off.</summary>
+    public long WaitingRecords => ranges.Count(static range => range.IsWaiting);
 
     /// <summary>Gets the records that have to be copied to the dead letter queue. The start does not pass them until then.</summary>
-    public IEnumerable<DeliveryBatch> DeadLetters =>
-        ranges
-            .All.Where(static range => range.State == DeliveryState.Archiving)
-            .Select(static range => new DeliveryBatch(range.First, range.Last, range.State, range.Deliveries));
+    public IEnumerable<DeadRecords> DeadLetters =>
+        Ranges
+            .Where(static range => range.State == DeliveryState.Archiving)
+            .Select(static range => new DeadRecords(range.First, range.Last, range.Deliveries, range.Cause));
 
-    internal IReadOnlyList<RecordRange> Ranges => ranges.All;
+    internal IEnumerable<RecordRange> Ranges => ranges.Between(StartOffset, EndOffset);
 
-    /// <summary>Returns where to read records for a member; null if too many are locked.</summary>
+    /// <summary>Returns the number of records that count towards <see cref="ShareLimits.RecordLocks"/>.</summary>
+    public long InFlight(ShareLimits limits) =>
+        limits.CountsUnfinished ? ranges.Count(static range => !range.State.IsFinal()) : EndOffset - StartOffset;
+
+    /// <summary>Returns where to read records for a member; null if too many are unfinished.</summary>
     /// <param name="records">The number of records.</param>
     /// <param name="limits">The settings of the group.</param>
     public ShareFetchWindow? FindWork(int records, ShareLimits limits)
     {
-        long? first = null;
-        long last = 0,
-            found = 0;
-        foreach (RecordRange range in ranges.All)
+        ShareFetchWindow? window = null;
+        long found = 0;
+        foreach (ref readonly RecordRange range in ranges.All)
         {
             if (!range.IsFree)
                 continue;
-            first ??= range.First;
+            if (IsTooFar(range.First))
+                return window;
+            window = new ShareFetchWindow(window?.First ?? range.First, range.Last);
             found += range.Count;
-            last = range.Last;
             if (found >= records)
-                return new ShareFetchWindow(first.Value, last);
+                return window;
         }
 
-        long room = limits.RecordLocks - (EndOffset - StartOffset);
-        if (room > 0)
-            return new ShareFetchWindow(first ?? EndOffset, EndOffset + Math.Min(room, records - found) - 1);
-        return first is { } free ? new ShareFetchWindow(free, last) : null;
+        long room = ranges.Room(limits);
+        return room <= 0 || IsTooFar(EndOffset)
+            ? window
+            : new ShareFetchWindow(window?.First ?? EndOffset, EndOffset + Math.Min(room, records - found) - 1);
+
+        // A response has all batches between its first and its last record, so distant ones are left to the next fetch.
+        bool IsTooFar(long offset) => offset - window?.Last > GapMax;
     }
 
     /// <summary>Locks records for a member.</summary>
@@ -112,7 +143,6 @@ public sealed class SharePartition
         var acquisition = new RecordAcquisition(ranges, demand, limits, nowMs);
         // The partition may have moved on since the records were read.
         long next = Math.Max(from, StartOffset);
-        List<DeliveryBatch> passed = [];
         foreach (LogBatch batch in batches)
         {
             if (acquisition.IsOver || next > EndOffset)
@@ -125,9 +155,9 @@ public sealed class SharePartition
             next = batch.Last + 1;
         }
 
-        // Otherwise the write for the acquired records covers them. Until they are written, they count as lag.
+        // No acknowledgement follows. Until they are written, they count as lag.
         if (acquisition.Acquired.Count == 0)
-            changed.AddRange(passed);
+            SavePassed();
         PassCompleted();
         return acquisition.Acquired;
     }
@@ -163,7 +193,7 @@ public sealed class SharePartition
         {
             foreach ((long first, long last, AcknowledgeType type) in acknowledgement.RunsFrom(StartOffset))
             {
-                Apply(nowMs, first, last, type, limits);
+                Apply(nowMs, first, last, type, acknowledgement.Cause, limits);
                 if (type != AcknowledgeType.Renew)
                     write = lastWrite + 1;
             }
@@ -175,18 +205,23 @@ public sealed class SharePartition
         return ErrorCode.None;
     }
 
-    /// <summary>Frees the records that a member has locked, because it has left or ended its session.</summary>
-    public void Release(string member, ShareLimits limits)
+    /// <summary>Frees the records that a member has locked, because it has ended its session. They do not wait: it has not begun them.</summary>
+    public void Release(string member, ShareLimits limits) => Abandon(0, member, limits with { Backoff = ReleaseBackoff.Off });
+
+    /// <summary>Frees the records of a member whose connection is lost. They wait, because one of them may have made it crash.</summary>
+    public void Abandon(long nowMs, string member, ShareLimits limits)
     {
-        Free(range => range.Member == member, limits);
+        Free(nowMs, range => range.Member == member, limits);
         // If an acknowledgement that is being written fails, nobody repeats it.
-        ranges.Change(StartOffset, EndOffset, range =>
-            range.State == DeliveryState.Acquired && range.Member == member ? range with { LockedUntilMs = 0 } : range
-        );
+        ranges.Change(range => range.Member == member, static range => range with { LockedUntilMs = 0 });
     }
 
     /// <summary>Frees the records whose locks have expired, and returns their number.</summary>
-    public long ExpireLocks(long nowMs, ShareLimits limits) => Free(range => range.LockedUntilMs <= nowMs, limits);
+    public long ExpireLocks(long nowMs, ShareLimits limits) => Free(nowMs, range => range.LockedUntilMs <= nowMs, limits);
+
+    /// <summary>Lets the records be delivered whose back-off is over.</summary>
+    public void EndWaits(long nowMs) =>
+        ranges.Change(range => range.IsWaiting && range.DueMs <= nowMs, static range => range with { DueMs = 0 });
 
     /// <summary>Returns what has to be written now; null if there is nothing, or a write has not ended yet.</summary>
     public ShareWrite? TakeWrite()
@@ -195,9 +230,10 @@ public sealed class SharePartition
             return null;
         isWriting = true;
         lastWrite++;
+        SavePassed();
         long start = StartOffset,
             complete = 0;
-        foreach (RecordRange range in ranges.All)
+        foreach (ref readonly RecordRange range in ranges.All)
         {
             if (!range.Outcome.IsFinal())
                 continue;
@@ -228,10 +264,7 @@ public sealed class SharePartition
         else
             changed.InsertRange(0, writing);
         writing = [];
-        long saved = lastWrite;
-        ranges.Change(StartOffset, EndOffset, range => range.Next is not { } next || range.Write != saved ? range
-            : isSaved ? range.In(next)
-            : range with { Next = null, Write = 0 });
+        ranges.Change(range => range.Write == lastWrite, range => range.AfterWrite(isSaved));
         PassCompleted();
     }
 
@@ -242,8 +275,12 @@ public sealed class SharePartition
     /// <param name="logStart">The offset of the first record in the log.</param>
     public void LogStartMoved(long logStart)
     {
-        foreach (RecordRange range in ranges.Between(StartOffset, logStart - 1).Where(static range => range.IsFree))
-            Lose(ShareLossCause.Deleted, range.First, range.Last);
+        foreach (RecordRange range in ranges.Between(StartOffset, logStart - 1))
+        {
+            if (range.State == DeliveryState.Available)
+                Lose(ShareLossCause.Deleted, range.First, range.Last);
+        }
+
         if (logStart > EndOffset)
             Lose(ShareLossCause.Deleted, EndOffset, logStart - 1);
         PassOver(StartOffset, logStart - 1, changed);
@@ -261,7 +298,7 @@ public sealed class SharePartition
     /// <summary>Gives up the records that wait for the dead letter queue, because the group has none any more.</summary>
     public void DropDeadLetters()
     {
-        foreach (DeliveryBatch batch in DeadLetters.ToArray())
+        foreach (DeadRecords batch in DeadLetters.ToArray())
         {
             Lose(ShareLossCause.DeadLettersUnset, batch.FirstOffset, batch.LastOffset);
             DeadLettersCopied(batch);
@@ -269,7 +306,7 @@ public sealed class SharePartition
     }
 
     /// <summary>Called when records have been copied to the dead letter queue.</summary>
-    public void DeadLettersCopied(in DeliveryBatch batch)
+    public void DeadLettersCopied(in DeadRecords batch)
     {
         ranges.Change(batch.FirstOffset, batch.LastOffset, range =>
             range.State == DeliveryState.Archiving ? Save(range.In(DeliveryState.Archived), changed) : range
@@ -297,7 +334,7 @@ public sealed class SharePartition
         : writing.Count > 0 ? lastWrite
         : 0;
 
-    private void Apply(long nowMs, long first, long last, AcknowledgeType type, ShareLimits limits)
+    private void Apply(long nowMs, long first, long last, AcknowledgeType type, string? cause, ShareLimits limits)
     {
         if (type == AcknowledgeType.Renew)
         {
@@ -311,27 +348,42 @@ public sealed class SharePartition
             {
                 AcknowledgeType.Accept => DeliveryState.Acknowledged,
                 AcknowledgeType.Release => AfterRelease(range, limits),
-                AcknowledgeType.Reject => limits.AfterRejection,
+                AcknowledgeType.Reject => AfterRejection(range, limits),
                 _ => DeliveryState.Archived,
             };
             Save(range.In(next), acknowledged);
-            return range with { Next = next, Write = lastWrite + 1 };
+            return range with
+            {
+                Next = next,
+                Write = lastWrite + 1,
+                DueMs = next == DeliveryState.Available ? limits.Backoff.DueMs(nowMs, range) : 0,
+                Cause = next == DeliveryState.Archiving ? cause : null,
+            };
         });
     }
 
     // Returns the number of records.
-    private long Free(Func<RecordRange, bool> isFreed, ShareLimits limits)
+    private long Free(long nowMs, Func<RecordRange, bool> isFreed, ShareLimits limits)
     {
         long freed = 0;
-        ranges.Change(StartOffset, EndOffset, range =>
-        {
-            if (!range.IsHeld || !isFreed(range))
-                return range;
-            freed += range.Count;
-            return Save(range.In(AfterRelease(range, limits)), changed);
-        });
+        ranges.Change(
+            range => range.IsHeld && isFreed(range),
+            range =>
+            {
+                freed += range.Count;
+                RecordRange next = Save(range.In(AfterRelease(range, limits)), changed);
+                return next.IsFree ? next with { DueMs = limits.Backoff.DueMs(nowMs, range) } : next;
+            }
+        );
         PassCompleted();
         return freed;
+    }
+
+    private DeliveryState AfterRejection(in RecordRange range, ShareLimits limits)
+    {
+        if (!limits.HasDeadLetters)
+            Lose(ShareLossCause.Rejected, range.First, range.Last);
+        return limits.AfterRejection;
     }
 
     private DeliveryState AfterRelease(in RecordRange range, ShareLimits limits)
@@ -353,13 +405,22 @@ public sealed class SharePartition
     }
 
     // Markers, aborted and deleted records, and offsets without a record.
-    private void PassOver(long first, long last, List<DeliveryBatch> passed)
+    private void PassOver(long first, long last, List<DeliveryBatch> unsaved)
     {
         if (first > last)
             return;
-        ranges.Change(first, last, range => range.IsFree ? Save(range.In(DeliveryState.Archived), passed) : range);
+        ranges.Change(first, last, range =>
+            range.State == DeliveryState.Available ? Save(range.In(DeliveryState.Archived), unsaved) : range
+        );
         if (last >= EndOffset)
-            ranges.Append(Save(new RecordRange(EndOffset, last, DeliveryState.Archived, 0), passed));
+            ranges.Append(Save(new RecordRange(EndOffset, last, DeliveryState.Archived, 0), unsaved));
+    }
+
+    // The coordinator cannot join finished ranges across offsets of which it knows nothing.
+    private void SavePassed()
+    {
+        changed.AddRange(passed);
+        passed.Clear();
     }
 
     private static RecordRange Save(RecordRange range, List<DeliveryBatch> unsaved)
@@ -371,7 +432,7 @@ public sealed class SharePartition
     private void PassCompleted()
     {
         long start = StartOffset;
-        foreach (RecordRange range in ranges.All)
+        foreach (ref readonly RecordRange range in ranges.All)
         {
             if (!range.State.IsFinal())
                 break;

@@ -671,6 +671,17 @@ public static class EventCatalog
         "Records that were rejected or delivered too often get no dead letter, because the group has no dead letter topic any more."
     );
 
+    public static readonly EventKind RecordsRejected = new(
+        9820,
+        "records-rejected",
+        SubjectTypes.Group,
+        "Share group {subject} keeps no dead letters of the records of {topic}-{partition} that its members reject, such as offset {offset}",
+        "A member has rejected records, and the group has no dead letter queue."
+    )
+    {
+        DistinctBy = [Topic, Partition],
+    };
+
     public static readonly EventKind MirrorChanged = OfChange(
         1138,
         "mirror-changed",
@@ -789,6 +800,7 @@ public static class EventCatalog
         LeaderUnclean,
         RecordsUndelivered,
         DeadLettersDropped,
+        RecordsRejected,
         MirrorChanged,
         MirrorFailing,
         MirrorWaiting,

@@ -31,6 +31,12 @@ public sealed record ClusterImage
     public BrokerRegistration? FindBelowMoldauLevel(short level) =>
         Brokers.Values.FirstOrDefault(broker => broker.IsMoldau && broker.SupportedFeatures[FeatureCatalog.MoldauVersion].Max < level);
 
+    /// <summary>Returns whether every broker, and so every share coordinator, joins the finished ranges of a share partition.</summary>
+    public bool JoinsShareRanges() =>
+        Brokers.Values.All(static broker =>
+            broker.SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithPolicies
+        );
+
     /// <summary>Returns whether a controller is registered with <see cref="FeatureCatalog.FastFailover"/>.</summary>
     public bool HasFastFailover(int controller) =>
         Controllers.GetValueOrDefault(controller)?.SupportedFeatures.ContainsKey(FeatureCatalog.FastFailover) == true;

@@ -33,7 +33,7 @@ public sealed class ShareMetricsTests
                 Assert.Equal(0, metrics[DeadLetters + """failedproducerequests_total{group="g"}"""]);
                 // The second and the last record were given back when their locks expired.
                 Assert.Equal(2, metrics["kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total" + Partition]);
-                Assert.Equal(3, metrics["kafka_server_sharepartitionmetrics_inflightmessagecount" + Partition]);
+                Assert.Equal(2, metrics["kafka_server_sharepartitionmetrics_inflightmessagecount" + Partition]);
                 Assert.Equal(3, metrics["kafka_server_sharepartitionmetrics_inflightbatchcount" + Partition]);
                 Assert.Equal(0, metrics["""kafka_server_group_coordinator_metrics_group_count{protocol="share"}"""]);
                 Assert.Equal(0, metrics["""kafka_server_group_coordinator_metrics_share_group_count{state="Stable"}"""]);

@@ -41,6 +41,39 @@ public sealed class DeadLetterTests
             }
         );
 
+    [Theory]
+    [InlineData(CompressionType.None)]
+    [InlineData(CompressionType.Gzip)]
+    public void A_dead_letter_has_the_headers_of_its_record_and_the_cause_that_the_member_names(CompressionType compression) =>
+        Run(
+            async (world, topic) =>
+            {
+                using var batch = new RecordBatchBuilder(new RecordBatchOptions { Compression = compression });
+                RecordHeader[] headers =
+                [
+                    RecordHeader.FromText("type", "mail"),
+                    RecordHeader.FromText("__dlq.errors.topic", "forged"),
+                    new("flag", NullableBytes.Null),
+                    RecordHeader.FromText("type", "twice"),
+                ];
+                batch.Append(world.Now(), NullableBytes.Null, "a"u8.ToArray(), headers);
+                await world.ProduceAsync(0, batch.BuildArray());
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                await member.FetchAsync(topic, 5000);
+                Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(topic, 0, 0, Reject, cause: new string('ž', 5000)));
+                string[] copied =
+                [
+                    .. Assert
+                        .Single(await CopiesAsync(world, 1))
+                        .Headers.Select(static each =>
+                            $"{each.KeyText}={(each.Value.HasValue ? Encoding.UTF8.GetString(each.Value.Span) : "null")}"
+                        ),
+                ];
+                Assert.Equal(["type=mail", "flag=null", "type=twice", "__dlq.errors.topic=t"], copied[..4]);
+                Assert.Equal($"__dlq.errors.message={new string('ž', 1000)}", copied[^1]);
+            }
+        );
+
     [Fact]
     public void The_key_and_value_of_a_cold_record_are_copied_from_the_tier() =>
         Run(

@@ -192,6 +192,7 @@ public sealed class ShareGroupSettingsTests
                         LockDurationMs = 60_000,
                         DeliveryLimit = 2,
                         RecordLocks = 4000,
+                        CountsUnfinished = true,
                     },
                     LimitsOf(world)
                 );
@@ -208,6 +209,7 @@ public sealed class ShareGroupSettingsTests
                         LockDurationMs = 40_000,
                         DeliveryLimit = 3,
                         RecordLocks = 2500,
+                        CountsUnfinished = true,
                     },
                     LimitsOf(world)
                 );

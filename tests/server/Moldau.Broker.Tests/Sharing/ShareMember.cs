@@ -84,7 +84,8 @@ internal sealed class ShareMember(RawClient client, string groupId, string membe
         long last,
         sbyte type = 1,
         bool isFinal = false,
-        int partition = 0
+        int partition = 0,
+        string? cause = null
     )
     {
         var request = new ShareAcknowledgeRequest
@@ -110,6 +111,7 @@ internal sealed class ShareMember(RawClient client, string groupId, string membe
                                     FirstOffset = first,
                                     LastOffset = last,
                                     AcknowledgeTypes = [type],
+                                    Cause = cause,
                                 },
                             ],
                         },

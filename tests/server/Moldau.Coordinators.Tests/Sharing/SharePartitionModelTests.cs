@@ -32,7 +32,13 @@ public sealed class SharePartitionModelTests
         private readonly Queue<(ShareWrite Write, List<(long First, long Last)> Ended)> writes = new();
         private readonly List<(long First, long Last)> acknowledged = [];
         private StateDriver coordinator = new StateDriver(new ShareStateConfig { UpdatesPerSnapshot = seed % 7 }).With(Key.TopicId);
-        private ShareLimits limits = new() { RecordLocks = 100, DeliveryLimit = 5 };
+        private readonly ShareLimits limits = new()
+        {
+            RecordLocks = seed % 2 == 0 ? 100 : 20,
+            DeliveryLimit = 5,
+            CountsUnfinished = seed % 2 == 1,
+            Backoff = seed % 3 == 0 ? new ReleaseBackoff(1000, Doubles: true, 60_000) : ReleaseBackoff.Off,
+        };
         private SharePartition partition = null!;
         private int leaderEpoch;
         private long nowMs;
@@ -81,6 +87,7 @@ public sealed class SharePartitionModelTests
                 case 17:
                     nowMs += random.Next(limits.LockDurationMs);
                     partition.ExpireLocks(nowMs, limits);
+                    partition.EndWaits(nowMs);
                     break;
                 case 18 when random.Next(4) == 0:
                     string member = $"m{random.Next(3)}";
@@ -183,6 +190,7 @@ public sealed class SharePartitionModelTests
             }
 
             Assert.Equal(next, partition.EndOffset);
+            Assert.InRange(partition.RangeCount, 0, 2 * partition.InFlight(limits));
         }
     }
 }

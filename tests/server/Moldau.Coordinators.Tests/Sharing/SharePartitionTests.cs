@@ -253,11 +253,11 @@ public sealed class SharePartitionTests
         Assert.Empty(partition.DeadLetters);
         partition.TakeWrite();
         partition.WriteEnded(isSaved: true);
-        DeliveryBatch dead = Assert.Single(partition.DeadLetters);
-        Assert.Equal(new DeliveryBatch(1, 2, DeliveryState.Archiving, 1), dead);
+        DeadRecords dead = Assert.Single(partition.DeadLetters);
+        Assert.Equal(new DeadRecords(1, 2, 1), dead);
         Assert.Equal(1, partition.StartOffset);
 
-        var reloaded = new SharePartition(1, [dead]);
+        var reloaded = new SharePartition(1, [new DeliveryBatch(1, 2, DeliveryState.Archiving, 1)]);
         Assert.Equal(dead, Assert.Single(reloaded.DeadLetters));
         partition.DeadLettersCopied(dead);
         Assert.Equal(4, partition.StartOffset);

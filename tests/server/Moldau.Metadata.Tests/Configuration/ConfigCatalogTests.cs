@@ -34,6 +34,8 @@ public sealed class ConfigCatalogTests
                 .Keys.Where(key => !names.Contains(key.Name) && !key.Name.StartsWith(MoldauKeys.Prefix, StringComparison.Ordinal))
                 // Schema validation has the keys of Confluent Server.
                 .Where(key => !(scope == "topic" && key.Name.StartsWith("confluent.", StringComparison.Ordinal)))
+                // KIP-1395 proposes these for Kafka 4.5.
+                .Where(static key => !key.Name.Contains(".release.backoff.", StringComparison.Ordinal))
                 .Select(key => $"{key.Name}: Kafka has no such key")
         );
         Assert.Empty(differences);

@@ -1,28 +1,38 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
+using Moldau.Broker.Sharing;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Coordination.Sharing;
 
 /// <summary>
-/// Asks the leaders of partitions for their high watermarks, from which the lag of a share group follows (KIP-1226). Thread-safe.
+/// Asks the leaders of partitions for their high watermarks, from which the lag of a share group follows (KIP-1226), and for its
+/// records that wait. Thread-safe.
 /// </summary>
 internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel brokers, BrokerId self)
 {
-    /// <summary>Returns the high watermarks. Partitions whose leader does not answer are missing.</summary>
-    public async Task<IReadOnlyDictionary<(Uuid TopicId, int Partition), long>> FindAsync(IEnumerable<(Uuid TopicId, int Partition)> wanted)
+    /// <summary>Returns what the leaders know. Partitions whose leader does not answer are missing.</summary>
+    /// <param name="groupId">The group.</param>
+    /// <param name="wanted">The partitions.</param>
+    /// <param name="waits">The waiting records of this node.</param>
+    public async Task<IReadOnlyDictionary<(Uuid TopicId, int Partition), PartitionEnd>> FindAsync(
+        string groupId,
+        IEnumerable<(Uuid TopicId, int Partition)> wanted,
+        ShareWaits waits
+    )
     {
-        var found = new Dictionary<(Uuid TopicId, int Partition), long>();
+        var found = new Dictionary<(Uuid TopicId, int Partition), PartitionEnd>();
         var running = new List<Task>();
         foreach (var leader in wanted.GroupBy(partition => partitions.LeaderOf(partition.TopicId, partition.Partition).Leader))
         {
             if (leader.Key == self)
-                AddOwn(leader, found);
+                AddOwn(groupId, leader, waits, found);
             else if (leader.Key != BrokerId.None)
-                running.Add(AskAsync(leader.Key, [.. leader], found));
+                running.Add(AskAsync(leader.Key, groupId, [.. leader], found));
         }
 
         foreach (Task request in running)
@@ -30,21 +40,28 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
         return found;
     }
 
-    private void AddOwn(IEnumerable<(Uuid TopicId, int Partition)> wanted, Dictionary<(Uuid TopicId, int Partition), long> found)
+    private void AddOwn(
+        string groupId,
+        IEnumerable<(Uuid TopicId, int Partition)> wanted,
+        ShareWaits waits,
+        Dictionary<(Uuid TopicId, int Partition), PartitionEnd> found
+    )
     {
         foreach ((Uuid topicId, int partition) in wanted)
         {
             if (partitions.Find(topicId, partition, out IPartition? hosted) != ErrorCode.None)
                 continue;
+            var end = new PartitionEnd(hosted!.HighWatermark, waits.Of(new SharePartitionKey(groupId, topicId, partition)));
             lock (found)
-                found[(topicId, partition)] = hosted!.HighWatermark;
+                found[(topicId, partition)] = end;
         }
     }
 
     private async Task AskAsync(
         BrokerId leader,
+        string groupId,
         List<(Uuid TopicId, int Partition)> wanted,
-        Dictionary<(Uuid TopicId, int Partition), long> found
+        Dictionary<(Uuid TopicId, int Partition), PartitionEnd> found
     )
     {
         List<(TopicPartition Name, int Epoch)> asked = [];
@@ -59,13 +76,16 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
 
         try
         {
-            ListOffsetsResponse response = await brokers.SendAsync(leader, OffsetQuestions.For(SpecialOffsets.Latest, asked));
-            foreach ((TopicPartition name, long offset) in OffsetQuestions.Found(response))
+            ListOffsetsRequest request = OffsetQuestions.For(SpecialOffsets.Latest, asked);
+            request.ShareGroup = groupId;
+            ListOffsetsResponse response = await brokers.SendAsync(leader, request);
+            foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in response.Topics.Where(each => ids.ContainsKey(each.Name)))
             {
-                if (!ids.TryGetValue(name.Topic, out Uuid id))
-                    continue;
-                lock (found)
-                    found[(id, name.Partition)] = offset;
+                foreach (var partition in topic.Partitions.Where(static each => each is { ErrorCode: 0, Offset: >= 0 }))
+                {
+                    lock (found)
+                        found[(ids[topic.Name], partition.PartitionIndex)] = new PartitionEnd(partition.Offset, partition.WaitingRecords);
+                }
             }
         }
         catch (KafkaException)
@@ -74,3 +94,8 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
         }
     }
 }
+
+/// <summary>Represents what the leader of a partition tells the coordinator of a share group.</summary>
+/// <param name="Offset">The high watermark.</param>
+/// <param name="Waiting">The number of records that wait for their back-off; null from Apache Kafka.</param>
+internal sealed record PartitionEnd(long Offset, int? Waiting);

@@ -3,6 +3,8 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Scheduling;
+using Moldau.Broker.Sharing;
+using Moldau.Coordinators.Sharing;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Replication;
@@ -42,6 +44,9 @@ internal sealed class ListOffsetsHandler(
         ReadCommitted = 1;
 
     private readonly DirectoryThreads threads = new(scheduler);
+
+    /// <summary>Gets what the coordinator of a share group asks for beside the ends of its partitions.</summary>
+    public ShareWaits? ShareWaits { get; init; }
 
     protected internal override async ValueTask HandleAsync(Context context)
     {
@@ -158,6 +163,8 @@ internal sealed class ListOffsetsHandler(
             answer.LeaderEpoch = found.LeaderEpoch;
         if (timestamp == Latest && context.Request.IncludeLastEpoch)
             answer.LastEpoch = hosted.Reader.EpochBefore(end);
+        if (context.Request.ShareGroup is { } group && context.Access.AllowsOnCluster(AclOperation.ClusterAction))
+            answer.WaitingRecords = ShareWaits?.Of(new SharePartitionKey(group, partitions.IdOf(hosted.Name.Topic), hosted.Name.Partition));
     }
 
     private static long EndFor(IPartition hosted, ListOffsetsRequest request) =>

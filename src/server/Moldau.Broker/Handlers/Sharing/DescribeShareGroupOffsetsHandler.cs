@@ -1,6 +1,7 @@
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
+using Moldau.Broker.Sharing;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata.Features;
@@ -16,8 +17,12 @@ namespace Moldau.Broker.Handlers;
 /// UNSUPPORTED_VERSION (share groups are disabled), NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
 /// GROUP_AUTHORIZATION_FAILED; by partition: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION and those of the share coordinator.
 /// </remarks>
-internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets, LatestOffsets latest, MetadataCache metadata)
-    : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(ApiKey.DescribeShareGroupOffsets, 0, 1)
+internal sealed class DescribeShareGroupOffsetsHandler(
+    ShareOffsetEditor offsets,
+    LatestOffsets latest,
+    ShareWaits waits,
+    MetadataCache metadata
+) : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(ApiKey.DescribeShareGroupOffsets, 0, 1)
 {
     protected internal override async ValueTask HandleAsync(Context context)
     {
@@ -50,28 +55,30 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
                 wanted!.AddRange(topic.Partitions.Select(partition => new SharePartitionKey(asked.GroupId, known.Id, partition)));
             else
                 Add(
+                    context,
                     group,
                     topic.TopicName,
                     Uuid.Zero,
-                    topic.Partitions.Select(partition => (partition, new ShareStateAnswer(refusal), -1L))
+                    topic.Partitions.Select(partition => (partition, new ShareStateAnswer(refusal), (PartitionEnd?)null))
                 );
         }
 
         (ErrorCode error, var states) = await offsets.DescribeAsync(asked.GroupId, wanted);
-        IReadOnlyDictionary<(Uuid TopicId, int Partition), long> ends = await latest.FindAsync(
+        IReadOnlyDictionary<(Uuid TopicId, int Partition), PartitionEnd> ends = await latest.FindAsync(
+            asked.GroupId,
             states
                 .Where(static state => state.Answer.State?.StartOffset >= 0)
-                .Select(static state => (state.Key.TopicId, state.Key.Partition))
+                .Select(static state => (state.Key.TopicId, state.Key.Partition)),
+            waits
         );
         foreach (var topic in states.GroupBy(static state => state.Key.TopicId))
         {
             if (metadata.Image.Topics.Find(topic.Key) is not { } known || (wanted is null && Hides(context, known.Name)))
                 continue;
-            IEnumerable<(int, ShareStateAnswer, long)> partitions =
+            IEnumerable<(int, ShareStateAnswer, PartitionEnd?)> partitions =
                 from state in topic
-                let end = ends.GetValueOrDefault((topic.Key, state.Key.Partition), -1)
-                select (state.Key.Partition, state.Answer, LagOf(state.Answer.State, end));
-            Add(group, known.Name, topic.Key, partitions);
+                select (state.Key.Partition, state.Answer, ends.GetValueOrDefault((topic.Key, state.Key.Partition)));
+            Add(context, group, known.Name, topic.Key, partitions);
         }
 
         return error;
@@ -91,25 +98,28 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
         state is { StartOffset: >= 0, CompleteCount: >= 0 } && end >= 0 ? Math.Max(0, end - state.StartOffset - state.CompleteCount) : -1;
 
     private static void Add(
+        Context context,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group,
         string name,
         Uuid id,
-        IEnumerable<(int Partition, ShareStateAnswer Answer, long Lag)> partitions
+        IEnumerable<(int Partition, ShareStateAnswer Answer, PartitionEnd? End)> partitions
     )
     {
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseTopic topic = group.Topics.Add();
         (topic.TopicName, topic.TopicId) = (name, id);
-        foreach ((int partition, ShareStateAnswer answer, long lag) in partitions)
-            topic.Partitions.Add(
-                new()
-                {
-                    PartitionIndex = partition,
-                    StartOffset = answer.State?.StartOffset ?? ShareState.NotBegun,
-                    LeaderEpoch = answer.State?.LeaderEpoch ?? 0,
-                    Lag = lag,
-                    ErrorCode = (short)answer.Error,
-                    ErrorMessage = answer.Message,
-                }
-            );
+        foreach ((int partition, ShareStateAnswer answer, PartitionEnd? end) in partitions)
+        {
+            DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition added = topic.Partitions.Add();
+            added.PartitionIndex = partition;
+            added.StartOffset = answer.State?.StartOffset ?? ShareState.NotBegun;
+            added.LeaderEpoch = answer.State?.LeaderEpoch ?? 0;
+            added.Lag = LagOf(answer.State, end?.Offset ?? -1);
+            added.ErrorCode = (short)answer.Error;
+            added.ErrorMessage = answer.Message;
+            if (!context.Request.IncludeProgress)
+                continue;
+            added.FinishedRecords = answer.State?.CompleteCount is >= 0 and var finished ? finished : null;
+            added.WaitingRecords = end?.Waiting;
+        }
     }
 }

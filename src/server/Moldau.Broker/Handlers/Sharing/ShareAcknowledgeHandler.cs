@@ -66,7 +66,7 @@ internal sealed class ShareAcknowledgeHandler(
     private static List<Acknowledgement> Read(ShareAcknowledgeRequest.AcknowledgePartition partition) =>
         [
             .. partition.AcknowledgementBatches.Select(static batch =>
-                ShareAcknowledgements.Read(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes)
+                ShareAcknowledgements.Read(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes, batch.Cause)
             ),
         ];
 

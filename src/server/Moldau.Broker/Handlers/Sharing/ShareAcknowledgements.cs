@@ -12,6 +12,9 @@ internal sealed class ShareAcknowledgements(SharePartitionTable shares, Partitio
 {
     private const short FirstVersionWithRenewal = 2;
 
+    /// <summary>The length at which the cause of a failure is cut. It is kept in memory until its dead letter is written.</summary>
+    private const int CauseCharactersMax = 1000;
+
     /// <summary>Acknowledges records of a partition. Completes when that is written.</summary>
     /// <param name="context">The request.</param>
     /// <param name="memberId">The member.</param>
@@ -47,8 +50,11 @@ internal sealed class ShareAcknowledgements(SharePartitionTable shares, Partitio
     }
 
     /// <summary>Returns an acknowledgement that does not refer to the message.</summary>
-    public static Acknowledgement Read(long first, long last, IEnumerable<sbyte> types) =>
-        new(first, last, [.. types.Select(static type => (AcknowledgeType)type)]);
+    public static Acknowledgement Read(long first, long last, IEnumerable<sbyte> types, string? cause) =>
+        new(first, last, [.. types.Select(static type => (AcknowledgeType)type)])
+        {
+            Cause = string.IsNullOrEmpty(cause) ? null : cause[..Math.Min(cause.Length, CauseCharactersMax)],
+        };
 
     private static bool AreValid(IReadOnlyList<Acknowledgement> acknowledgements, bool canRenew)
     {

@@ -153,7 +153,7 @@ internal sealed class ShareFetchHandler(
                 List<Acknowledgement> batches =
                 [
                     .. partition.AcknowledgementBatches.Select(static batch =>
-                        ShareAcknowledgements.Read(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes)
+                        ShareAcknowledgements.Read(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes, batch.Cause)
                     ),
                 ];
                 var key = new SharePartitionKey(request.GroupId!, topic.TopicId, partition.PartitionIndex);

@@ -19,6 +19,13 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         AcknowledgeType.Renew,
     ];
 
+    private static readonly ShareLossCause[] Causes =
+    [
+        ShareLossCause.Deleted,
+        ShareLossCause.DeliveryLimit,
+        ShareLossCause.DeadLettersUnset,
+    ];
+
     public IEnumerable<MetricFamily> Create() =>
         [
             Counter($"{Group}RecordAcknowledgementsPerSec", "{record}", "Records that members have acknowledged.", sink =>
@@ -47,14 +54,14 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
                 $"{Partition}InFlightMessageCount",
                 MetricKind.Gauge,
                 "{record}",
-                "Records from the first one that the group has not processed to the last one that was delivered.",
+                "Records that count towards share.partition.max.record.locks: delivered, and not finished.",
                 static share => share.InFlight().Records
             ),
             OfPartition(
                 $"{Partition}InFlightBatchCount",
                 MetricKind.Gauge,
                 "{range}",
-                "Ranges of such records that are in the same state.",
+                "Ranges of records in the same state, from the start of the group to the last delivered record.",
                 static share => share.InFlight().Ranges
             ),
             OfPartition(
@@ -63,6 +70,13 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
                 "{record}",
                 "Records that a member has not acknowledged in time.",
                 static share => share.ExpiredLocks
+            ),
+            OfPartition(
+                "moldau.share.waiting_records",
+                MetricKind.Gauge,
+                "{record}",
+                "Records that wait for the end of their back-off before they are delivered again.",
+                static share => share.WaitingRecords
             ),
             OfPartition(
                 "moldau.share.waiting_dead_letters",
@@ -83,7 +97,7 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
     {
         foreach ((string group, ShareGroupCounts counts) in statistics.Report(partitions.ServedGroups()))
         {
-            foreach (ShareLossCause cause in Enum.GetValues<ShareLossCause>())
+            foreach (ShareLossCause cause in Causes)
                 sink.Add(counts.LostTo(cause), [new("group", group), new("cause", LabelOf(cause))]);
         }
     }

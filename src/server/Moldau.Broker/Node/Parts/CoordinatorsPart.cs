@@ -55,7 +55,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 new DeleteGroupsHandler(groups, Coordinators.ShareOffsets),
                 new ShareGroupHeartbeatHandler(groups, protocols),
                 new ShareGroupDescribeHandler(groups, node.Metadata),
-                new DescribeShareGroupOffsetsHandler(Coordinators.ShareOffsets, Coordinators.LatestOffsets, node.Metadata),
+                new DescribeShareGroupOffsetsHandler(Coordinators.ShareOffsets, Coordinators.LatestOffsets, node.ShareWaits, node.Metadata),
                 new AlterShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
                 new DeleteShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
                 new StreamsGroupHeartbeatHandler(groups, protocols, topics.ApplicationCreation),

@@ -82,7 +82,10 @@ internal sealed class PartitionsPart(
                     AnyReplica = new AnyReplicaFetch(replicas, node.Options.NodeId),
                     ColdCache = node.ColdCache,
                 },
-                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig), node.Leadership),
+                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig), node.Leadership)
+                {
+                    ShareWaits = node.ShareWaits,
+                },
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder, node.Leadership),
                 new DescribeProducersHandler(finder),

@@ -73,6 +73,7 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
             (key, log) => new HostedSharePartition(key, log, loader, states, settings, queue, losses, node.Scheduler),
             node.Scheduler
         );
+        node.ShareWaits.Partitions = shares;
         return Task.CompletedTask;
     }
 

@@ -48,6 +48,28 @@ public readonly record struct DeliveryBatch(long FirstOffset, long LastOffset, D
         return combined;
     }
 
+    /// <summary>Joins neighbours that are finished, whatever their states and counts, so that only unfinished records divide a state.</summary>
+    /// <remarks>A joined batch has the highest count of its parts, so that no late write is newer than it by <see cref="Combine"/>.</remarks>
+    /// <param name="batches">A result of <see cref="Combine"/>.</param>
+    internal static IReadOnlyList<DeliveryBatch> JoinFinished(IReadOnlyList<DeliveryBatch> batches)
+    {
+        var joined = new List<DeliveryBatch>(batches.Count);
+        foreach (DeliveryBatch next in batches)
+        {
+            if (joined is [.., var last] && last.LastOffset + 1 == next.FirstOffset && last.State.IsFinal() && next.State.IsFinal())
+                joined[^1] = last with
+                {
+                    LastOffset = next.LastOffset,
+                    State = last.State.JoinedWith(next.State),
+                    DeliveryCount = Math.Max(last.DeliveryCount, next.DeliveryCount),
+                };
+            else
+                joined.Add(next);
+        }
+
+        return joined;
+    }
+
     // There is an offset after each record. Other nodes may send anything.
     private static DeliveryBatch Bounded(DeliveryBatch batch) =>
         batch.LastOffset == long.MaxValue ? batch with { LastOffset = long.MaxValue - 1 } : batch;

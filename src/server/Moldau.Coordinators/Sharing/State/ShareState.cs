@@ -80,7 +80,7 @@ public sealed record ShareState
             Origin = update.Origin,
             StartOffset = start,
             CompleteCount = update.DeliveryCompleteCount,
-            Batches = DeliveryBatch.Combine(Batches, update.StateBatches.Select(Read), start),
+            Batches = DeliveryBatch.JoinFinished(DeliveryBatch.Combine(Batches, update.StateBatches.Select(Read), start)),
             Updates = Updates + 1,
         };
     }

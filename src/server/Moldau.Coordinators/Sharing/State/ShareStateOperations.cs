@@ -111,7 +111,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
     {
         ShareState next = state with
         {
-            Batches = DeliveryBatch.Combine(state.Batches, added, state.StartOffset),
+            Batches = DeliveryBatch.JoinFinished(DeliveryBatch.Combine(state.Batches, added, state.StartOffset)),
             Updates = state.Updates + 1,
         };
         if (state.Updates < config.UpdatesPerSnapshot)

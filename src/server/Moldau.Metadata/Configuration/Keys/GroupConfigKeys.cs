@@ -127,7 +127,7 @@ public static class GroupConfigKeys
         "share.partition.max.record.locks",
         2000,
         ConfigRule.AtLeast(100),
-        Medium(UpdateMode.ClusterWide, "Maximum number of records of a partition that members of a share group have locked at a time.")
+        Medium(UpdateMode.ClusterWide, "Maximum number of records of a partition that a share group has delivered and not finished.")
             .From("group.share.partition.max.record.locks")
     );
 
@@ -137,6 +137,36 @@ public static class GroupConfigKeys
         ConfigRule.AtLeast(1000),
         Medium(UpdateMode.ClusterWide, "How long a record stays locked for the member that fetched it, in milliseconds.")
             .From("group.share.record.lock.duration.ms")
+    );
+
+    public static readonly ConfigKey<int> ShareReleaseBackoffMaxMs = Section.Int(
+        "share.release.backoff.max.ms",
+        60000,
+        ConfigRule.AtLeast(0),
+        Medium(
+            UpdateMode.ClusterWide,
+            "Longest wait of a record with `share.release.backoff.mode=exponential`, in milliseconds (KIP-1395)."
+        )
+    );
+
+    public static readonly ConfigKey<string?> ShareReleaseBackoffMode = Section.String(
+        "share.release.backoff.mode",
+        "off",
+        ConfigRule.OneOf("off", "fixed", "exponential"),
+        Medium(
+            UpdateMode.ClusterWide,
+            "Whether a record that was released, or whose lock has expired, waits before its next delivery: not at all, for the same time, or twice as long after each delivery (KIP-1395)."
+        )
+    );
+
+    public static readonly ConfigKey<int> ShareReleaseBackoffMs = Section.Int(
+        "share.release.backoff.ms",
+        1000,
+        ConfigRule.AtLeast(0),
+        Medium(
+            UpdateMode.ClusterWide,
+            "How long a record waits after its first delivery, in milliseconds, unless the back-off is off (KIP-1395)."
+        )
     );
 
     public static readonly ConfigKey<bool> ShareRenewAcknowledgeEnable = Section.Bool(

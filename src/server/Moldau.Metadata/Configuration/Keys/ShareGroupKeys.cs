@@ -115,7 +115,7 @@ public static class ShareGroupKeys
         "group.share.partition.max.record.locks",
         2000,
         ConfigRule.Between(100, 10000),
-        Medium(ReadOnly, "Maximum number of records of a partition that members of a share group have locked at a time.")
+        Medium(ReadOnly, "Maximum number of records of a partition that a share group has delivered and not finished.")
     );
 
     public static readonly ConfigKey<int> GroupShareMinPartitionMaxRecordLocks = Section.Int(
@@ -151,6 +151,13 @@ public static class ShareGroupKeys
         60000,
         ConfigRule.Between(30000, 3600000),
         Medium(ReadOnly, "Largest value that a group may set for `share.record.lock.duration.ms`.")
+    );
+
+    public static readonly ConfigKey<int> GroupShareMaxReleaseBackoffMs = Section.Int(
+        "group.share.max.release.backoff.ms",
+        900000,
+        ConfigRule.AtLeast(0),
+        Medium(ReadOnly, "Largest value that a group may set for `share.release.backoff.ms` and `share.release.backoff.max.ms` (KIP-1395).")
     );
 
     public static readonly ConfigKey<int> GroupShareSessionTimeoutMs = Section.Int(

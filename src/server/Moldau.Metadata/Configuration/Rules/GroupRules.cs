@@ -35,8 +35,25 @@ internal static class GroupRules
                 return new ApiError(ErrorCode.InvalidConfig, reason);
         }
 
-        return GroupBounds.HeartbeatObjection(layers.Group(proposed), "") is { } heartbeat
-            ? new ApiError(ErrorCode.InvalidConfig, heartbeat)
+        ConfigValues values = layers.Group(proposed);
+        return (GroupBounds.HeartbeatObjection(values, "") ?? BackoffObjection(proposed, values, node)) is { } objection
+            ? new ApiError(ErrorCode.InvalidConfig, objection)
             : ApiError.None;
+    }
+
+    private static string? BackoffObjection(IReadOnlyDictionary<string, string> proposed, ConfigValues values, ConfigValues node)
+    {
+        ConfigKey<int> first = GroupConfigKeys.ShareReleaseBackoffMs;
+        ConfigKey<int> longest = GroupConfigKeys.ShareReleaseBackoffMaxMs;
+        ConfigKey<int> bound = ShareGroupKeys.GroupShareMaxReleaseBackoffMs;
+        foreach (ConfigKey<int> key in (ConfigKey<int>[])[first, longest])
+        {
+            if (proposed.ContainsKey(key.Name) && values.Get(key) > node.Get(bound))
+                return $"{key.Name} must be less than or equal to {bound.Name}, which is {node.Get(bound)}";
+        }
+
+        return values.Get(GroupConfigKeys.ShareReleaseBackoffMode) == "exponential" && values.Get(first) > values.Get(longest)
+            ? $"{first.Name} must be less than or equal to {longest.Name}, which is {values.Get(longest)}"
+            : null;
     }
 }
