@@ -69,7 +69,8 @@ public sealed class WorkerBuilder
 
     /// <summary>
     /// Handles a record again as <see cref="Retry(int, TimeSpan)"/> does, after times that double with each retry. They vary by 20%, so that
-    /// records which have failed together do not come again together.
+    /// records which have failed together do not come again together. In a share group they go on doubling in the next delivery, and a
+    /// record waits for its time before it is released.
     /// </summary>
     /// <param name="times">How often. 0 for no retries.</param>
     /// <param name="after">The time before the first retry.</param>
@@ -157,10 +158,12 @@ public sealed class WorkerBuilder
     /// Writes a record that has failed in all retries to another topic, with its key, value and headers, and further headers that name its
     /// origin and the reason. Without such a topic the worker stops at the record, and by default the host with it.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
+    /// <remarks>
+    /// In a share group the brokers write the dead letters. Before it takes a record, the worker gives its group the topic, with
+    /// <see cref="Admin.ShareGroupAdmin.SetDeadLetterTopicAsync"/>.
+    /// </remarks>
     public WorkerBuilder DeadLetters(string topic)
     {
-        RefuseIfShared("writes no dead letters: the brokers do, if the group has the setting errors.deadletterqueue.topic.name");
         ArgumentException.ThrowIfNullOrEmpty(topic);
         if (Reads(topic))
             throw new ArgumentException(

@@ -103,7 +103,8 @@ internal static class FailureHeaders
         return failedAtMs;
     }
 
-    private static string ReasonOf(Exception failure)
+    /// <summary>Returns the text of the header <c>message</c>.</summary>
+    public static string ReasonOf(Exception failure)
     {
         string reason = $"{failure.GetType()}: {failure.Message}";
         return reason.Length > ReasonCharacters ? reason[..ReasonCharacters] : reason;

@@ -31,6 +31,12 @@ internal interface IWorkerGroup<TKey, TValue> : IWorkerProgress
     /// <summary>Returns whether a record that was started has gone back to the group, so that it must not be handled.</summary>
     bool IsWithdrawn(WorkItem<ConsumedRecord> item);
 
+    /// <summary>Returns how often the group has delivered a record before.</summary>
+    int EarlierDeliveries(WorkItem<ConsumedRecord> item) => 0;
+
+    /// <summary>Notes that a record waits for a time in the worker.</summary>
+    void Postpone(WorkItem<ConsumedRecord> item, TimeSpan delay) { }
+
     /// <summary>Notes that the handler has succeeded for the records of a slot that are not done.</summary>
     void Accept(WorkSlot slot);
 

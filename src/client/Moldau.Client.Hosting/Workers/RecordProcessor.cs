@@ -62,6 +62,13 @@ internal sealed class RecordProcessor<TKey, TValue>(
                 return;
             }
 
+            if (item.LastFailure is { } last)
+            {
+                await group.GiveUpAsync(item, last, isPermanent: false, slot.Cancellation);
+                dispatcher.Withdraw(slot, item);
+                return;
+            }
+
             try
             {
                 records.Add(await group.DeserializeAsync(item.Record, slot.Cancellation));
@@ -132,6 +139,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
             return;
         else if (kind == FailureKind.Retriable && item.Failures < settings.Retries)
             Retry(item, failure);
+        else if (kind == FailureKind.Retriable && settings is { IsShared: true, RetryDelayMax: not null })
+            ReleaseLater(item, failure);
         else
             await GiveUpAsync(slot, item, failure, isPermanent: kind == FailureKind.Permanent);
     }
@@ -149,11 +158,27 @@ internal sealed class RecordProcessor<TKey, TValue>(
 
     private void Retry(WorkItem<ConsumedRecord> item, Exception failure)
     {
-        TimeSpan delay = settings.DelayAfter(item.Failures, scheduler);
-        item.Failures++;
+        TimeSpan delay = CountFailure(item);
         WorkerCounters.Retry(settings.Group, item.Partition.Name.Topic, failure);
         logger.RecordFailed(failure, item.Partition.Name, item.Offset, item.Failures, settings.Retries, delay);
         dispatcher.Return(item, delay);
+    }
+
+    // The next delivery is the next retry, and must not come sooner than the one before.
+    private void ReleaseLater(WorkItem<ConsumedRecord> item, Exception failure)
+    {
+        item.LastFailure = failure;
+        dispatcher.Return(item, CountFailure(item));
+    }
+
+    // Returns the time until the next attempt. Each earlier delivery has had all its attempts.
+    private TimeSpan CountFailure(WorkItem<ConsumedRecord> item)
+    {
+        long earlier = group.EarlierDeliveries(item) * (settings.Retries + 1L) + item.Failures;
+        TimeSpan delay = settings.DelayAfter(int.CreateSaturating(earlier), scheduler);
+        item.Failures++;
+        group.Postpone(item, delay);
+        return delay;
     }
 
     private async Task GiveUpAsync(WorkSlot slot, WorkItem<ConsumedRecord> item, Exception failure, bool isPermanent)

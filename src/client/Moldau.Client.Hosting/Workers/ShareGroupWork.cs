@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Sharing;
 
@@ -19,6 +20,9 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
     private readonly ILogger logger;
     private readonly ShareConsumer consumer;
     private readonly TimeSpan pollTime;
+    private readonly ShareGroupAdmin admin;
+    private readonly string groupId;
+    private bool isPrepared;
 
     public ShareGroupWork(
         WorkerSettings settings,
@@ -37,6 +41,8 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
             settings.ChangeSerdes(source.Serdes)
         );
         consumer = new ShareConsumer(source.Client, options);
+        admin = source.Client.Admin.ShareGroups;
+        groupId = options.GroupId;
     }
 
     public Consumer<TKey, TValue> Reader { get; }
@@ -51,6 +57,8 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
 
     public async Task PollAsync(CancellationToken hurry)
     {
+        if (!isPrepared)
+            await PrepareAsync(hurry);
         // Another member would fail in the same way, and each delivery counts. A probe that hangs does not keep the records for good.
         if (dispatcher.IsBetweenProbes || settings.IsSwitchedOff)
             consumer.KeepLocks();
@@ -76,6 +84,10 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
 
     public bool IsWithdrawn(WorkItem<ConsumedRecord> item) => !consumer.Holds((SharedRecord)item.Delivery!);
 
+    public int EarlierDeliveries(WorkItem<ConsumedRecord> item) => ((SharedRecord)item.Delivery!).DeliveryCount - 1;
+
+    public void Postpone(WorkItem<ConsumedRecord> item, TimeSpan delay) => consumer.Postpone((SharedRecord)item.Delivery!, delay);
+
     public void Accept(WorkSlot slot)
     {
         foreach (WorkItem<ConsumedRecord> item in slot.Items)
@@ -88,7 +100,11 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
     public Task GiveUpAsync(WorkItem<ConsumedRecord> item, Exception failure, bool isPermanent, CancellationToken cancellation)
     {
         var record = (SharedRecord)item.Delivery!;
-        consumer.AcknowledgeConcurrently(record, isPermanent ? Acknowledgement.Reject : Acknowledgement.Release);
+        consumer.AcknowledgeConcurrently(
+            record,
+            isPermanent ? Acknowledgement.Reject : Acknowledgement.Release,
+            FailureHeaders.ReasonOf(failure)
+        );
         if (isPermanent)
         {
             WorkerCounters.DeadLetter(settings.Group, record.Partition.Topic, failure);
@@ -107,5 +123,24 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
     {
         await consumer.CloseAsync(CancellationToken.None);
         await Reader.CloseAsync(CancellationToken.None);
+    }
+
+    // Before the first record, which the group would drop if it failed.
+    private async Task PrepareAsync(CancellationToken hurry)
+    {
+        try
+        {
+            if (settings.DeadLetterTopic is { } topic)
+                await admin.SetDeadLetterTopicAsync(groupId, topic, hurry);
+            isPrepared = true;
+        }
+        catch (KafkaException e) when (!e.IsRetriable)
+        {
+            throw new KafkaException(
+                e.Code,
+                $"the worker cannot give share group '{groupId}' the dead letter topic '{settings.DeadLetterTopic}': {e.Message}",
+                e
+            );
+        }
     }
 }

@@ -61,6 +61,9 @@ internal sealed class WorkItem<T>
     /// <summary>Gets or sets what a share group acknowledges the record with; null in a consumer group.</summary>
     public object? Delivery { get; set; }
 
+    /// <summary>Gets or sets the last exception of a record that only waits until it is released; null for any other record.</summary>
+    public Exception? LastFailure { get; set; }
+
     /// <summary>Gets or sets whether the record starts without others, because a batch with it has failed.</summary>
     public bool IsAlone { get; set; }
 

@@ -14,7 +14,7 @@ public sealed class AdminClient
         Topics = new TopicAdmin(requests);
         Configs = new ConfigAdmin(requests);
         Groups = new GroupAdmin(cluster, requests);
-        ShareGroups = new ShareGroupAdmin(requests);
+        ShareGroups = new ShareGroupAdmin(requests, new DeadLetterSetup(Topics, Configs));
         Partitions = new PartitionAdmin(cluster);
         Cluster = new ClusterAdmin(cluster, requests);
         Features = new FeatureAdmin(cluster, requests);
@@ -37,7 +37,7 @@ public sealed class AdminClient
     /// <summary>Gets the calls for groups, their members and committed offsets.</summary>
     public GroupAdmin Groups { get; }
 
-    /// <summary>Gets the calls for the offsets of share groups.</summary>
+    /// <summary>Gets the calls for the offsets and dead letter topics of share groups.</summary>
     public ShareGroupAdmin ShareGroups { get; }
 
     /// <summary>Gets the calls for partitions: offsets by time, producers, deletion of records.</summary>

@@ -19,6 +19,12 @@ public sealed record ShareGroupOffset(
     ErrorCode Error = ErrorCode.None
 )
 {
+    /// <summary>Gets the number of offsets after the start that need no delivery; null unless a broker of Moldau was asked for it.</summary>
+    internal int? Finished { get; init; }
+
+    /// <summary>Gets the number of records that wait for their back-off; null unless a broker of Moldau was asked for it.</summary>
+    internal int? Waiting { get; init; }
+
     /// <summary>Throws if the call has failed for the partition.</summary>
     /// <exception cref="KafkaException">The call has failed.</exception>
     public void ThrowIfFailed()
@@ -28,12 +34,32 @@ public sealed record ShareGroupOffset(
     }
 }
 
-/// <summary>Reads and changes the offsets of share groups (KIP-932). See <see cref="AdminClient"/>.</summary>
+/// <summary>Reads and changes the offsets of share groups (KIP-932), and gives them dead letter topics. See <see cref="AdminClient"/>.</summary>
 public sealed class ShareGroupAdmin
 {
     private readonly AdminRequests requests;
+    private readonly DeadLetterSetup deadLetters;
 
-    internal ShareGroupAdmin(AdminRequests requests) => this.requests = requests;
+    internal ShareGroupAdmin(AdminRequests requests, DeadLetterSetup deadLetters)
+    {
+        this.requests = requests;
+        this.deadLetters = deadLetters;
+    }
+
+    /// <summary>
+    /// Gives a group a dead letter topic, with copies of the records (KIP-1191). Creates the topic if it does not exist, and changes only
+    /// the configs that differ. The group need not exist yet.
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="topic">The topic. By default, brokers require a name that begins with <c>dlq.</c>.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="KafkaException">The brokers would not write to the topic, or the user lacks a permission.</exception>
+    public Task SetDeadLetterTopicAsync(string group, string topic, CancellationToken cancellation = default) =>
+        deadLetters.RunAsync(group, topic, validateOnly: false, cancellation);
+
+    /// <summary>Checks what <see cref="SetDeadLetterTopicAsync"/> would do.</summary>
+    internal Task CheckDeadLetterTopicAsync(string group, string topic, CancellationToken cancellation) =>
+        deadLetters.RunAsync(group, topic, validateOnly: true, cancellation);
 
     /// <summary>Returns the start offsets of a group (DescribeShareGroupOffsets).</summary>
     /// <param name="group">The group.</param>
@@ -51,6 +77,7 @@ public sealed class ShareGroupAdmin
     {
         DescribeShareGroupOffsetsRequest request = DescribeRequest(group, null);
         request.ReportHiddenTopics = true;
+        request.IncludeProgress = true;
         return FetchAsync(group, request, hidesTopics, cancellation);
     }
 
@@ -82,7 +109,11 @@ public sealed class ShareGroupAdmin
                 each.LeaderEpoch,
                 each.Lag,
                 (ErrorCode)each.ErrorCode
-            ),
+            )
+            {
+                Finished = each.FinishedRecords,
+                Waiting = each.WaitingRecords,
+            },
         ];
     }
 

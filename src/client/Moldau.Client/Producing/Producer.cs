@@ -197,6 +197,13 @@ public sealed class Producer : IProducer, IAsyncDisposable
     public async Task<DeliveryReport> ProduceAsync(ProducerRecord record, CancellationToken cancellation = default) =>
         await (await EnqueueAsync(record, cancellation)).AsTask().OrCancelled(cancellation);
 
+    /// <summary>Has a record written to its topic at a later time. Waits until the topic of schedules has it.</summary>
+    /// <returns>The position of the schedule.</returns>
+    /// <exception cref="ArgumentException">As with <see cref="Schedule.Wrap"/>.</exception>
+    /// <exception cref="KafkaException">The schedule was not delivered, or it is unknown whether it is in the log.</exception>
+    public Task<DeliveryReport> ScheduleAsync(ProducerRecord record, Schedule schedule, CancellationToken cancellation = default) =>
+        ProduceAsync(schedule.Wrap(record), cancellation);
+
     /// <summary>
     /// Sends the records of all earlier calls without lingering, and waits until each of them was delivered or has failed. Includes records
     /// that wait for a schema, for metadata or for free memory.

@@ -61,6 +61,26 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
     public async Task<DeliveryReport> ProduceAsync(ProducerRecord<TKey, TValue> record, CancellationToken cancellation = default) =>
         await (await EnqueueAsync(record, cancellation)).AsTask().OrCancelled(cancellation);
 
+    /// <summary>Serializes a record for its own topic, and schedules it as <see cref="Producer.ScheduleAsync"/> does.</summary>
+    /// <exception cref="SerializationException">The key or value cannot be written.</exception>
+    /// <exception cref="KafkaException">The schedule was not delivered, or it is unknown whether it is in the log.</exception>
+    public async Task<DeliveryReport> ScheduleAsync(
+        ProducerRecord<TKey, TValue> record,
+        Schedule schedule,
+        CancellationToken cancellation = default
+    )
+    {
+        string topic = record.Topic ?? Topic;
+        if (record.Key is not null)
+            await keys.PrepareAsync(record.Key, new(topic, RecordPart.Key), cancellation);
+        if (record.Value is not null)
+            await values.PrepareAsync(record.Value, new(topic, RecordPart.Value), cancellation);
+        RecordBuffer buffer = RecordBuffer.Take();
+        ProducerRecord serialized = Write(topic, record, buffer).Copy();
+        buffer.Return();
+        return await producer.ScheduleAsync(serialized, schedule, cancellation);
+    }
+
     /// <summary>Appends a record to the buffer, as <see cref="Producer.EnqueueAsync"/> does. A null value is a tombstone.</summary>
     /// <exception cref="SerializationException">The key or value cannot be written.</exception>
     /// <exception cref="KafkaException">The record cannot be sent, as with <see cref="Producer.EnqueueAsync"/>.</exception>

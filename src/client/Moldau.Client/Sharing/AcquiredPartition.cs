@@ -121,19 +121,21 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
 
     /// <summary>Acknowledges a record.</summary>
     /// <returns>False if the caller has acknowledged the record already.</returns>
-    public bool TryAcknowledge(long offset, Acknowledgement type)
+    public bool TryAcknowledge(long offset, Acknowledgement type, string? cause = null)
     {
         bool isOpen = type == Acknowledgement.Renew ? open.ContainsKey(offset) : open.Remove(offset);
         if (isOpen)
-            Send(offset, (sbyte)type);
+            Send(offset, (sbyte)type, cause);
         return isOpen;
     }
 
     /// <summary>Notes that the caller still works on a record, so that the time until <see cref="GiveUp"/> begins again.</summary>
-    public void Touch(long offset, long now)
+    /// <param name="offset">The offset of the record.</param>
+    /// <param name="since">When that time begins: now, or when the caller goes on with the record.</param>
+    public void Touch(long offset, long since)
     {
-        if (open.GetValueOrDefault(offset) is not null)
-            open[offset] = now;
+        if (open.GetValueOrDefault(offset) is { } before)
+            open[offset] = Math.Max(before, since);
     }
 
     /// <summary>Acknowledges an offset that the caller does not get.</summary>
@@ -148,10 +150,10 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     }
 
     // The leader has released the records of a former session.
-    private void Send(long offset, sbyte type)
+    private void Send(long offset, sbyte type, string? cause = null)
     {
         if (!IsSessionLost)
-            leader.Acknowledge(id, offset, type);
+            leader.Acknowledge(id, offset, type, cause);
         else if (type != PendingAcknowledgements.Gap && type != (sbyte)Acknowledgement.Release)
             leader.NoteRefusal(name, ErrorCode.ShareSessionNotFound);
     }

@@ -11,6 +11,7 @@ internal sealed class PendingAcknowledgements
     public const sbyte Gap = 0;
 
     private readonly Dictionary<TopicIdPartition, SortedDictionary<long, sbyte>> byPartition = [];
+    private readonly Dictionary<(TopicIdPartition Partition, long Offset), string> causes = [];
     private long? since;
 
     public bool IsEmpty => byPartition.Count == 0;
@@ -28,12 +29,14 @@ internal sealed class PendingAcknowledgements
     public int CountSettled() =>
         byPartition.Values.Sum(static offsets => offsets.Values.Count(static type => type is not (Gap or (sbyte)Acknowledgement.Renew)));
 
-    public void Add(TopicIdPartition partition, long offset, sbyte type, long now)
+    public void Add(TopicIdPartition partition, long offset, sbyte type, long now, string? cause = null)
     {
         since ??= now;
         if (!byPartition.TryGetValue(partition, out SortedDictionary<long, sbyte>? offsets))
             byPartition[partition] = offsets = [];
         offsets[offset] = type;
+        if (cause is not null)
+            causes[(partition, offset)] = cause;
         HasRenewals |= type == (sbyte)Acknowledgement.Renew;
     }
 
@@ -46,7 +49,7 @@ internal sealed class PendingAcknowledgements
         foreach ((long offset, sbyte type) in offsets)
         {
             if (newer?.ContainsKey(offset) != true)
-                Add(partition, offset, type, earlier.Since);
+                Add(partition, offset, type, earlier.Since, earlier.CauseOf(partition, offset));
         }
 
         since = since is { } now && now < earlier.Since ? now : earlier.Since;
@@ -58,23 +61,26 @@ internal sealed class PendingAcknowledgements
         && offsets.Values.Any(static type => type is not (Gap or (sbyte)Acknowledgement.Release));
 
     /// <summary>Returns the acknowledgements of a partition: each range of offsets has the same one.</summary>
-    public IEnumerable<(long First, long Last, sbyte Type)> RangesOf(TopicIdPartition partition)
+    public IEnumerable<(long First, long Last, sbyte Type, string? Cause)> RangesOf(TopicIdPartition partition)
     {
-        (long First, long Last, sbyte Type)? range = null;
+        (long First, long Last, sbyte Type, string? Cause)? range = null;
         foreach ((long offset, sbyte type) in byPartition[partition])
         {
-            if (range is { } open && open.Last + 1 == offset && open.Type == type)
+            string? cause = CauseOf(partition, offset);
+            if (range is { } open && open.Last + 1 == offset && open.Type == type && open.Cause == cause)
             {
-                range = (open.First, offset, type);
+                range = (open.First, offset, type, cause);
                 continue;
             }
 
             if (range is { } complete)
                 yield return complete;
-            range = (offset, offset, type);
+            range = (offset, offset, type, cause);
         }
 
         if (range is { } last)
             yield return last;
     }
+
+    private string? CauseOf(TopicIdPartition partition, long offset) => causes.GetValueOrDefault((partition, offset));
 }

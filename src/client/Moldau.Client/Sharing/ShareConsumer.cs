@@ -30,6 +30,9 @@ namespace Moldau.Client.Sharing;
 /// </example>
 public sealed class ShareConsumer : IAsyncDisposable
 {
+    /// <summary>The length at which brokers cut the cause of a failure.</summary>
+    private const int CauseCharactersMax = 1000;
+
     private static readonly TimeSpan PollCheckMax = TimeSpan.FromSeconds(3);
     private readonly Cluster cluster;
     private readonly ShareConsumerOptions options;
@@ -177,17 +180,30 @@ public sealed class ShareConsumer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The record was acknowledged already.</exception>
     public void Acknowledge(SharedRecord record, Acknowledgement acknowledgement = Acknowledgement.Accept)
     {
-        ArgumentNullException.ThrowIfNull(record.Source, nameof(record));
         if (!Enum.IsDefined(acknowledgement))
             throw new ArgumentOutOfRangeException(nameof(acknowledgement), acknowledgement, "there is no such acknowledgement");
-        using CallGuard.Scope call = calls.Enter();
-        if (!fetcher.TryAcknowledge(record, acknowledgement))
-            throw new InvalidOperationException($"{record.Partition} offset {record.Offset} was acknowledged already");
+        Settle(record, acknowledgement, cause: null);
     }
 
+    /// <summary>Rejects a record, as <see cref="Acknowledge"/> does, and says why.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="cause">
+    /// The header <c>__dlq.errors.message</c> of the record's dead letter, up to 1,000 characters. Apache Kafka ignores it.
+    /// </param>
+    /// <exception cref="InvalidOperationException">The record was acknowledged already.</exception>
+    public void Reject(SharedRecord record, string cause) => Settle(record, Acknowledgement.Reject, cause);
+
+    /// <summary>Releases a record, as <see cref="Acknowledge"/> does, and says why, in case this was its last delivery.</summary>
+    /// <inheritdoc cref="Reject" path="/param"/>
+    /// <exception cref="InvalidOperationException">The record was acknowledged already.</exception>
+    public void Release(SharedRecord record, string cause) => Settle(record, Acknowledgement.Release, cause);
+
     /// <summary>Acknowledges a record, as <see cref="Acknowledge"/> does. Thread-safe, also during another call.</summary>
-    internal void AcknowledgeConcurrently(in SharedRecord record, Acknowledgement acknowledgement) =>
-        fetcher.TryAcknowledge(record, acknowledgement);
+    internal void AcknowledgeConcurrently(in SharedRecord record, Acknowledgement acknowledgement, string? cause = null) =>
+        fetcher.TryAcknowledge(record, acknowledgement, cause);
+
+    /// <summary>Renews the lock of a record for a time longer, because it waits for a retry. Thread-safe.</summary>
+    internal void Postpone(in SharedRecord record, TimeSpan delay) => fetcher.Postpone(record, delay);
 
     /// <summary>Returns whether a record is still locked for the consumer, which is its lease. Thread-safe.</summary>
     internal bool Holds(in SharedRecord record) => fetcher.Holds(record);
@@ -293,6 +309,14 @@ public sealed class ShareConsumer : IAsyncDisposable
 
     /// <summary>Returns a log for what the deserializers of a typed consumer leave out.</summary>
     internal Serialization.ReadLossLog NewLossLog() => new(cluster.Logger, options.GroupId);
+
+    private void Settle(SharedRecord record, Acknowledgement acknowledgement, string? cause)
+    {
+        ArgumentNullException.ThrowIfNull(record.Source, nameof(record));
+        using CallGuard.Scope call = calls.Enter();
+        if (!fetcher.TryAcknowledge(record, acknowledgement, cause?[..Math.Min(cause.Length, CauseCharactersMax)]))
+            throw new InvalidOperationException($"{record.Partition} offset {record.Offset} was acknowledged already");
+    }
 
     private async ValueTask<SharedRecord> NextAsync(CancellationToken cancellation)
     {

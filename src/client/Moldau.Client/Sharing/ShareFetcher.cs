@@ -75,6 +75,14 @@ internal sealed class ShareFetcher(
             locks.TouchAll(cluster.Scheduler.Time.GetTimestamp());
     }
 
+    /// <summary>Notes that the caller goes on with a record after a time.</summary>
+    public void Postpone(in SharedRecord record, TimeSpan delay)
+    {
+        TimeProvider time = cluster.Scheduler.Time;
+        lock (gate)
+            record.Source.Touch(record.Offset, time.GetTimestamp() + (long)(delay.TotalSeconds * time.TimestampFrequency));
+    }
+
     /// <summary>
     /// Sends the acknowledgements that have waited for long enough: the locks of handled records could end before the next fetch, which
     /// contains their acknowledgements. Called for every record.
@@ -157,7 +165,7 @@ internal sealed class ShareFetcher(
     }
 
     /// <inheritdoc cref="AcquiredPartition.TryAcknowledge"/>
-    public bool TryAcknowledge(in SharedRecord record, Acknowledgement type)
+    public bool TryAcknowledge(in SharedRecord record, Acknowledgement type, string? cause = null)
     {
         lock (gate)
         {
@@ -167,7 +175,7 @@ internal sealed class ShareFetcher(
                 record.Source.Touch(record.Offset, cluster.Scheduler.Time.GetTimestamp());
             }
 
-            return record.Source.TryAcknowledge(record.Offset, type);
+            return record.Source.TryAcknowledge(record.Offset, type, cause);
         }
     }
 

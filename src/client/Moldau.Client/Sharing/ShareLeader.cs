@@ -66,8 +66,8 @@ internal sealed class ShareLeader(
     private bool IsAcknowledging { get; set; }
 
     /// <summary>Acknowledges an offset with the next request.</summary>
-    public void Acknowledge(TopicIdPartition partition, long offset, sbyte type) =>
-        pending.Add(partition, offset, type, cluster.Scheduler.Time.GetTimestamp());
+    public void Acknowledge(TopicIdPartition partition, long offset, sbyte type, string? cause) =>
+        pending.Add(partition, offset, type, cluster.Scheduler.Time.GetTimestamp(), cause);
 
     /// <summary>Sends the acknowledgements of a partition again with the next request.</summary>
     public void Repeat(TopicIdPartition partition, PendingAcknowledgements sent) => pending.Repeat(partition, sent);

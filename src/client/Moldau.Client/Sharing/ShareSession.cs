@@ -41,10 +41,11 @@ internal sealed class ShareSession(string group, string memberId)
                 added.PartitionIndex = partition.Partition;
                 if (!acknowledgements.Partitions.Contains(partition))
                     continue;
-                foreach ((long first, long last, sbyte type) in acknowledgements.RangesOf(partition))
+                foreach ((long first, long last, sbyte type, string? cause) in acknowledgements.RangesOf(partition))
                 {
                     ShareFetchRequest.AcknowledgementBatch range = added.AcknowledgementBatches.Add();
                     (range.FirstOffset, range.LastOffset, range.AcknowledgeTypes) = (first, last, [type]);
+                    range.Cause = cause;
                 }
             }
         }
@@ -81,10 +82,11 @@ internal sealed class ShareSession(string group, string memberId)
             {
                 ShareAcknowledgeRequest.AcknowledgePartition added = entry.Partitions.Add();
                 added.PartitionIndex = partition.Partition;
-                foreach ((long first, long last, sbyte type) in acknowledgements.RangesOf(partition))
+                foreach ((long first, long last, sbyte type, string? cause) in acknowledgements.RangesOf(partition))
                 {
                     ShareAcknowledgeRequest.AcknowledgementBatch range = added.AcknowledgementBatches.Add();
                     (range.FirstOffset, range.LastOffset, range.AcknowledgeTypes) = (first, last, [type]);
+                    range.Cause = cause;
                 }
             }
         }

@@ -93,6 +93,12 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     public void Acknowledge(SharedRecord<TKey, TValue> record, Acknowledgement acknowledgement = Acknowledgement.Accept) =>
         Untyped.Acknowledge(record.Source, acknowledgement);
 
+    /// <inheritdoc cref="ShareConsumer.Reject"/>
+    public void Reject(SharedRecord<TKey, TValue> record, string cause) => Untyped.Reject(record.Source, cause);
+
+    /// <inheritdoc cref="ShareConsumer.Release"/>
+    public void Release(SharedRecord<TKey, TValue> record, string cause) => Untyped.Release(record.Source, cause);
+
     /// <inheritdoc cref="ShareConsumer.CommitAsync"/>
     public Task CommitAsync(CancellationToken cancellation = default) => Untyped.CommitAsync(cancellation);
 
@@ -141,7 +147,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     private void GiveBack(in SharedRecord record, Exception? thrown)
     {
         if (thrown is SerializationException)
-            Untyped.Acknowledge(record, Acknowledgement.Release);
+            Untyped.Release(record, $"{thrown.GetType()}: {thrown.Message}");
         else
             Untyped.PutBack(record);
     }
