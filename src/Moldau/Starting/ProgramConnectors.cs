@@ -11,5 +11,5 @@ internal static class ProgramConnectors
 {
     /// <summary>Returns the plug-ins.</summary>
     public static ConnectPlugins Create(ILoggerFactory loggers) =>
-        new ConnectPlugins().AddPostgres(loggers.CreateLogger("Moldau.Connect.Postgres")).AddSinks(new S3StoreProvider());
+        new ConnectPlugins().AddPostgres(loggers.CreateLogger("Moldau.Connect.Postgres")).AddSinks(new S3StoreProvider()).AddScheduler();
 }

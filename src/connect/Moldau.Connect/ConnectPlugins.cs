@@ -1,5 +1,6 @@
 using Moldau.Connect.Configuration;
 using Moldau.Connect.Converters;
+using Moldau.Connect.Scheduling;
 using Moldau.Connect.Sources;
 using Moldau.Connect.Transforms;
 
@@ -30,6 +31,9 @@ public sealed class ConnectPlugins
         PluginKind kind = sample is SourceConnector ? PluginKind.Source : PluginKind.Sink;
         return Add(new(className, kind, sample.Config, create) { Version = sample.Version });
     }
+
+    /// <summary>Registers <c>ScheduleSourceConnector</c>, which delivers scheduled records, and returns this instance.</summary>
+    public ConnectPlugins AddScheduler() => AddConnector(ScheduleSourceConnector.ClassName, static () => new ScheduleSourceConnector());
 
     /// <summary>Registers a converter. Its factory learns which one part of the record it will serve.</summary>
     public ConnectPlugins AddConverter(

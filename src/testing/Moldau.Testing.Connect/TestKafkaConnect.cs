@@ -44,4 +44,28 @@ public static class TestKafkaConnect
         };
         return new TestConnect(await ConnectWorker.StartAsync(options), kafka);
     }
+
+    /// <summary>
+    /// Delivers scheduled records by <see cref="TestKafka.Clock"/> until the cluster is disposed, as <c>ScheduleSourceConnector</c> does.
+    /// <see cref="TestKafka.AdvanceAsync"/> then returns when the records that have become due are in their topics.
+    /// </summary>
+    /// <param name="kafka">The cluster.</param>
+    /// <param name="topic">The topic of schedules, which is created if it does not exist. Its dead letters go to <c>dlq.TOPIC</c>.</param>
+    /// <param name="targets">The topics to which schedules may write.</param>
+    /// <exception cref="ArgumentException">There is no target, or the topic of schedules is one.</exception>
+    public static async Task StartSchedulerAsync(this TestKafka kafka, string topic, params IEnumerable<string> targets)
+    {
+        var delivery = new ScheduleDelivery(kafka.ClientOptions with { ClientId = "scheduler" }, kafka.Clock, topic, targets);
+        try
+        {
+            await delivery.StartAsync(kafka.Timeout);
+        }
+        catch
+        {
+            await delivery.DisposeAsync();
+            throw;
+        }
+
+        kafka.Add(delivery);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
@@ -20,24 +21,24 @@ public sealed class TestKafka : IAsyncDisposable
     private readonly RequestFaults faults;
     private readonly TestNodes nodes;
     private readonly RecordExchange records;
+    private ImmutableList<IClockFollower> followers = [];
 
     private TestKafka(TestKafkaOptions options)
     {
         this.options = options;
         faults = new RequestFaults(Clock);
         nodes = new TestNodes(options, Clock, faults);
-        Client = KafkaClient.Create(
-            ClientOptions.For(nodes.PlaintextServers) with
-            {
-                ClientId = "test",
-                RecordClock = Clock,
-                OperationTimeout = options.Timeout,
-                RetryBackoff = Poll.Interval,
-                RetryBackoffMax = TimeSpan.FromMilliseconds(50),
-                ReconnectBackoff = Poll.Interval,
-                ReconnectBackoffMax = TimeSpan.FromMilliseconds(50),
-            }
-        );
+        ClientOptions = ClientOptions.For(nodes.PlaintextServers) with
+        {
+            ClientId = "test",
+            RecordClock = Clock,
+            OperationTimeout = options.Timeout,
+            RetryBackoff = Poll.Interval,
+            RetryBackoffMax = TimeSpan.FromMilliseconds(50),
+            ReconnectBackoff = Poll.Interval,
+            ReconnectBackoffMax = TimeSpan.FromMilliseconds(50),
+        };
+        Client = KafkaClient.Create(ClientOptions);
         records = new RecordExchange(Client, options.Serdes, options.Timeout, Poll.Real);
     }
 
@@ -71,6 +72,12 @@ public sealed class TestKafka : IAsyncDisposable
     /// records get their timestamps from <see cref="Clock"/>, and its timeouts use the system's clock.
     /// </summary>
     public KafkaClient Client { get; }
+
+    /// <summary>Gets the options of <see cref="Client"/>.</summary>
+    internal ClientOptions ClientOptions { get; }
+
+    /// <summary>Gets how long a call waits at most.</summary>
+    internal TimeSpan Timeout => options.Timeout;
 
     /// <summary>Starts a node in memory.</summary>
     public static Task<TestKafka> StartAsync() => StartAsync(new TestKafkaOptions());
@@ -178,7 +185,12 @@ public sealed class TestKafka : IAsyncDisposable
         await nodes.ReplaceOverdueAsync();
         if (!await Poll.Real.UntilAsync(nodes.AreReady, options.Timeout))
             throw new TimeoutException($"a partition has no leader {options.Timeout.TotalSeconds:0.#} s after the clock was moved");
+        foreach (IClockFollower follower in followers)
+            await follower.CatchUpAsync(options.Timeout);
     }
+
+    /// <summary>Has <see cref="AdvanceAsync"/> wait for some work from now on.</summary>
+    internal void Add(IClockFollower follower) => ImmutableInterlocked.Update(ref followers, all => all.Add(follower));
 
     /// <summary>
     /// Ends a node at once, as the end of its process would. The others take over, without the wait for its session to expire.
@@ -243,6 +255,8 @@ public sealed class TestKafka : IAsyncDisposable
         faults.Clear();
         try
         {
+            foreach (IClockFollower follower in Interlocked.Exchange(ref followers, []))
+                await follower.DisposeAsync();
             await records.DisposeAsync();
         }
         finally

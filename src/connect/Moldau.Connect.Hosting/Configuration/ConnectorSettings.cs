@@ -1,6 +1,7 @@
 using Moldau.Connect.Configuration;
 using Moldau.Connect.Converters;
 using Moldau.Connect.Java;
+using Moldau.Connect.Sources;
 using Moldau.Connect.Transforms;
 using Moldau.Security.Sasl.Jaas;
 
@@ -90,6 +91,8 @@ internal sealed class ConnectorSettings
     public (Converter Converter, string ClassName) CreateConverter(ConverterRoles role)
     {
         string key = KeyOf(role);
+        if (CreateConnector() is SourceConnector { ProducesBytes: true })
+            return CreateByteConverter(key, role);
         ConnectConfig owner = Values.IsSet(key) ? Values : worker.Values;
         try
         {
@@ -145,6 +148,14 @@ internal sealed class ConnectorSettings
             // Factories are the code of plug-ins.
             return [e is ConfigException invalid ? new(invalid.Key, invalid.Problem) : new(key, e.Message)];
         }
+    }
+
+    private (Converter Converter, string ClassName) CreateByteConverter(string key, ConverterRoles role)
+    {
+        const string Bytes = "org.apache.kafka.connect.converters.ByteArrayConverter";
+        return Values.IsSet(key) && plugins.Find(PluginKind.Converter, Values.GetString(key))?.ClassName != Bytes
+            ? throw new ConfigException(key, "this connector passes on the bytes of its records, and needs no converter")
+            : (plugins.CreateConverter(Bytes, new Dictionary<string, string>(), role), Bytes);
     }
 
     private ConfigProblem Explain(ConfigProblem problem) =>

@@ -1,8 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Connect.Configuration;
 using Moldau.Connect.Data;
+using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Connect.Sources;
 using Moldau.Runtime;
@@ -101,6 +103,9 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
             ? $"the topic '{sent.Topic}' is compacted, and so takes no record without a key"
             : null;
     }
+
+    public KafkaClient CreateClient() =>
+        job.Worker.Connect(job.Settings.Clients.Client(ClientSettings.Consumer, $"connector-consumer-{job.Id.ToKey()}"));
 
     public async ValueTask<IReadOnlyDictionary<string, object?>?> ReadOffsetAsync(
         IReadOnlyDictionary<string, object?> partition,

@@ -5,6 +5,12 @@ namespace Moldau.Connect.Sources;
 /// <summary>Represents a connector that copies data from another system into Kafka.</summary>
 public abstract class SourceConnector : Connector
 {
+    /// <summary>
+    /// Gets whether keys, values and headers are <c>byte[]</c> that must arrive as they are. The worker then uses
+    /// <c>ByteArrayConverter</c> in place of its own converters, and refuses others.
+    /// </summary>
+    public virtual bool ProducesBytes => false;
+
     /// <summary>Returns a new task, which the worker starts.</summary>
     public abstract SourceTask CreateTask();
 

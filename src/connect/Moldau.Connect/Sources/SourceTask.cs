@@ -1,3 +1,4 @@
+using Moldau.Client;
 using Moldau.Connect.Configuration;
 
 namespace Moldau.Connect.Sources;
@@ -64,4 +65,11 @@ public interface ISourceTaskContext : ITaskContext
     /// may ask Kafka, so it is for rare records such as a truncation. Call it only within a poll.
     /// </summary>
     ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation) => default;
+
+    /// <summary>
+    /// Returns a new client for a source that reads Kafka, which the task disposes. It connects as the consumer of a sink would: with the
+    /// worker's <c>consumer.*</c> and the connector's <c>consumer.override.*</c> properties.
+    /// </summary>
+    /// <exception cref="NotSupportedException">The context has no cluster.</exception>
+    KafkaClient CreateClient() => throw new NotSupportedException("this context has no cluster");
 }

@@ -1,3 +1,4 @@
+using Moldau.Client;
 using Moldau.Connect.Configuration;
 using Moldau.Connect.Data;
 using Moldau.Connect.Sources;
@@ -26,6 +27,16 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
 
     /// <summary>Gets what the task has said that it is waiting for, or null.</summary>
     public string? Wait { get; private set; }
+
+    /// <summary>Gets what creates the clients of a task that reads Kafka; null if there is no cluster.</summary>
+    public Func<KafkaClient>? ClientFactory { get; init; }
+
+    /// <summary>Gets the task that runs.</summary>
+    internal SourceTask Running => Started(task);
+
+    /// <inheritdoc/>
+    public KafkaClient CreateClient() =>
+        ClientFactory?.Invoke() ?? throw new NotSupportedException($"the task reads Kafka: give the driver a {nameof(ClientFactory)}");
 
     /// <summary>Sets or removes a committed offset, as an earlier run or another worker would have left it.</summary>
     public void SetOffset(IReadOnlyDictionary<string, object?> partition, IReadOnlyDictionary<string, object?>? offset)
