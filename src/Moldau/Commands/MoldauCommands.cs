@@ -6,6 +6,7 @@ using Moldau.Commands.Clusters;
 using Moldau.Commands.Completing;
 using Moldau.Commands.Configs;
 using Moldau.Commands.Connectors;
+using Moldau.Commands.DeadLetters;
 using Moldau.Commands.Diagnosing;
 using Moldau.Commands.Groups;
 using Moldau.Commands.Insight;
@@ -49,6 +50,7 @@ internal static class MoldauCommands
         ("table", TableCommand.Create),
         ("mirror", MirrorCommand.Create),
         ("group", GroupCommand.Create),
+        ("dlq", DlqCommand.Create),
         ("transaction", TransactionCommand.Create),
         ("client", ClientCommand.Create),
         ("usage", UsageCommand.Create),

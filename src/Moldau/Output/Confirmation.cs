@@ -57,6 +57,13 @@ internal static class Confirmation
             return true;
         if (Console.IsInputRedirected)
             throw new UsageException("nothing was changed: add --yes to start");
+        return await AskAsync(question, cancellation);
+    }
+
+    /// <summary>Asks the person at the terminal, and returns whether the answer is yes.</summary>
+    /// <exception cref="OperationCanceledException">A signal came instead of an answer.</exception>
+    public static async Task<bool> AskAsync(string question, CancellationToken cancellation)
+    {
         Terminal.Prompt($"{question} [y/N] ");
         using var input = new StreamReader(new StandardInput());
         try

@@ -36,7 +36,7 @@ public sealed class GroupOffsetTests(MoldauCli cli)
         Assert.Equal(0, await ResetAsync(topic, "--by", "-100"));
         Assert.Equal(10, await ResetAsync(topic, "--by", "9223372036854775807"));
         Assert.Equal(4, await ResetAsync(topic, "--to", "4"));
-        Assert.Equal(4, await ResetAsync(copy, "--from-group", topic));
+        Assert.Equal(4, await ResetAsync(copy, "--type", "consumer", "--from-group", topic));
 
         Assert.Equal([$"{topic},0,4"], (await cli.RunAsync("group", "export", topic)).Succeeded().Lines);
         Finished both = (await cli.RunAsync("group", "export", topic, copy)).Succeeded();

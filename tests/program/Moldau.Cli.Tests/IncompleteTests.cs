@@ -31,7 +31,7 @@ public sealed class IncompleteTests : IDisposable
             (await RunAsync(null, "topic", "create", "t", "--assignment", "1,2,3", "-c", "min.insync.replicas=1")).Succeeded();
             for (int partition = 0; partition < 3; partition++)
                 (await RunAsync($"{partition}\n", "produce", "t", "--partition", $"{partition}")).Succeeded();
-            (await RunAsync(null, "group", "reset", "g", "--topic", "t", "--to", "beginning")).Succeeded();
+            (await RunAsync(null, "group", "reset", "g", "--type", "consumer", "--topic", "t", "--to", "beginning")).Succeeded();
             await nodes[2].KillAsync();
             await StatusAsync(static status => status.Contains("without a leader", StringComparison.Ordinal));
 

@@ -86,7 +86,7 @@ public sealed class SafetyTests(MoldauCli cli)
         string topic = MoldauCli.NewName("kept"),
             none = MoldauCli.NewName("none");
         (await cli.RunWithInputAsync("0\n1\n", "produce", topic)).Succeeded();
-        (await cli.RunAsync("group", "reset", topic, "--topic", topic, "--to", "1")).Succeeded();
+        (await cli.RunAsync("group", "reset", topic, "--type", "consumer", "--topic", topic, "--to", "1")).Succeeded();
         string[][] commands =
         [
             ["group", "forget", topic, "--topic", $"{topic}:0,99"],

@@ -24,9 +24,8 @@ internal static class GroupDescribeCommand
         GroupDescription group = await DescribedGroup.FindAsync(session, name);
         bool isShare = group.Type == GroupPositions.ShareType,
             hidesTopics = false;
-        Listing partitions = isShare
-            ? ShareOffsets(name, await session.Admin.ShareGroups.AllOffsetsAsync(name, () => hidesTopics = true, session.Cancellation))
-            : Partitions(await LagReader.ReadAsync(session, group, () => hidesTopics = true));
+        IReadOnlyList<GroupPartition> measured = await LagReader.ReadAsync(session, group, () => hidesTopics = true);
+        Listing partitions = isShare ? SharePartitions(measured) : Partitions(measured);
         if (!isShare && !hidesTopics && partitions.Count == 0 && DescribedGroup.IsMissing(group))
             return GroupCommand.ReportMissing(name);
         Write(session, group, partitions);
@@ -62,24 +61,28 @@ internal static class GroupDescribeCommand
         partitions.WriteText();
     }
 
-    private static Listing ShareOffsets(string group, IReadOnlyList<ShareGroupOffset> offsets)
+    private static Listing SharePartitions(IReadOnlyList<GroupPartition> partitions)
     {
         var listing = new Listing(
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Start", "start", true),
-            new("Lag", "lag", true)
+            new("Lag", "lag", true),
+            new("Waiting", "waiting", true),
+            new("Oldest (s)", "lagSeconds", true)
         );
-        foreach (ShareGroupOffset each in offsets)
+        foreach (GroupPartition each in partitions)
         {
-            if (each.Error != ErrorCode.None)
-                throw Client.KafkaException.Of(each.Error, $"{each.Partition} of group '{group}'", ApiKey.DescribeShareGroupOffsets);
-            listing.Add(
-                each.Partition.Topic,
-                each.Partition.Partition,
-                each.StartOffset >= 0 ? each.StartOffset : null,
-                each.Lag >= 0 ? each.Lag : null
-            );
+            long? lag = each.ShareLag >= 0 ? each.ShareLag : null;
+            listing.Add(each.Partition.Topic, each.Partition.Partition, each.Committed, lag, each.Waiting, each.LagSeconds);
+            if (each.ShareError != ErrorCode.None)
+                throw Client.KafkaException.Of(
+                    each.ShareError,
+                    $"{each.Partition} of group '{each.Group}'",
+                    ApiKey.DescribeShareGroupOffsets
+                );
+            if (each.Warning is { } warning)
+                Terminal.Warning(warning);
         }
 
         return listing;

@@ -18,6 +18,11 @@ internal static class GroupResetCommand
         HelpName = PartitionArguments.Syntax,
     };
 
+    private static readonly Option<string?> Type = new Option<string?>("--type")
+    {
+        Description = "The type of the group, which is needed if it does not exist yet.",
+    }.AcceptOnlyFromAmong(GroupPositions.ConsumerType, GroupPositions.ShareType);
+
     public static Command Create() =>
         Session
             .SetAction(
@@ -25,6 +30,7 @@ internal static class GroupResetCommand
                 {
                     Name,
                     Topics,
+                    Type,
                     NewOffsets.To,
                     NewOffsets.By,
                     NewOffsets.FromGroup,
@@ -38,7 +44,8 @@ internal static class GroupResetCommand
                 "moldau group reset readers --topic lines:0,2 --to 2026-01-31T12:00:00Z",
                 "moldau group reset readers --to -1h30m",
                 "moldau group reset readers --by -100",
-                "moldau group reset new-readers --from-group readers"
+                "moldau group reset new-readers --type consumer --from-group readers",
+                "moldau group reset workers --type share --topic jobs --to beginning"
             );
 
     private static async Task<int> RunAsync(Session session)
@@ -46,7 +53,7 @@ internal static class GroupResetCommand
         ParseResult parsed = session.Parsed;
         string group = parsed.GetValue(Name)!;
         NewOffsets.Check(parsed);
-        GroupPositions positions = await GroupPositions.OpenAsync(session, group);
+        GroupPositions positions = await GroupPositions.OpenAsync(session, group, parsed.GetValue(Type));
         string[] topics = parsed.GetValue(Topics)!;
         IReadOnlyList<TopicPartition>? selected = topics.Length > 0 ? await PartitionArguments.ResolveAsync(session, topics) : null;
         Dictionary<TopicPartition, long> committed = (
@@ -54,6 +61,8 @@ internal static class GroupResetCommand
         ).ToDictionary(static each => each.Partition, static each => each.Offset);
         List<CommittedOffset> target = await new NewOffsets(session, group, committed).FindAsync(selected);
         bool dryRun = DryRun.IsRequested(session);
+        if (dryRun)
+            await positions.CheckTypeAsync();
         IReadOnlyList<CommittedOffset> results = dryRun ? target : await positions.WriteAsync(target);
         var listing = new Listing(
             new("Topic", "topic"),

@@ -1,9 +1,11 @@
 using System.CommandLine;
+using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Records;
 using Moldau.Output;
+using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 
 namespace Moldau.Commands.Records;
@@ -86,6 +88,9 @@ internal static class ProduceCommand
             ProducedInput.Partition,
             ProducedInput.KeepPartitions,
             Partitioner,
+            SchedulingLineParser.At,
+            SchedulingLineParser.Topic,
+            SchedulingLineParser.KeyAsId,
             LingerMs,
             BatchBytes,
         };
@@ -98,7 +103,8 @@ internal static class ProduceCommand
                 "moldau produce users --key-separator : --header source=import < users.txt",
                 "moldau produce orders --value-schema orders-value --file orders.jsonl",
                 "moldau consume users --from beginning --exit-at-end --format json | moldau produce copy --format json --keep-partitions",
-                "moldau produce images --file logo.png --whole-file --key logo"
+                "moldau produce images --file logo.png --whole-file --key logo",
+                "echo 'call back' | moldau produce reminders --at +2h"
             );
     }
 
@@ -111,6 +117,8 @@ internal static class ProduceCommand
             yield break;
         if (parsed.GetValue(ProducedInput.Partition) is not null || parsed.GetValue(ProducedInput.KeepPartitions))
             yield return "--partitioner is ignored, because the partitions are given";
+        else if (parsed.GetValue(SchedulingLineParser.At) is not null)
+            yield return "--partitioner chooses only the partition of the schedule. The connector chooses that of the record";
         else if (!ProducedInput.HasKeys(parsed))
             yield return $"--partitioner is ignored, {ProducedInput.NoKeys}";
     }
@@ -123,10 +131,30 @@ internal static class ProduceCommand
             Terminal.Warning(warning);
         string topic = session.Parsed.GetValue(Topic)!;
         var warnings = new InputWarnings(Terminal.Warning);
+        Schedule? schedule = SchedulingLineParser.ScheduleOf(session);
         ILineParser parser = await ProducedInput.ParserAsync(session, topic, warnings);
+        if (schedule is not null)
+        {
+            await CheckSchedulesAsync(session, schedule);
+            parser = new SchedulingLineParser(parser, schedule, session.Parsed.GetValue(SchedulingLineParser.KeyAsId));
+        }
+
         using Stream source = ProducedInput.Open(session.Parsed, out long length);
         using LineReader lines = await ProducedInput.LinesAsync(session, source);
-        return await new ProduceRun(session, options, topic, parser, warnings).RunAsync(lines, length);
+        return await new ProduceRun(session, options, schedule?.Topic ?? topic, parser, warnings).RunAsync(lines, length);
+    }
+
+    // A topic that the producer creates has no connector, and its schedules would never be delivered.
+    private static async Task CheckSchedulesAsync(Session session, Schedule schedule)
+    {
+        if (
+            await session.Admin.Topics.DescribeAsync([schedule.Topic], session.Cancellation)
+            is [{ Error: ErrorCode.UnknownTopicOrPartition }]
+        )
+            throw new KafkaException(
+                ErrorCode.UnknownTopicOrPartition,
+                $"the topic of schedules '{schedule.Topic}' does not exist. Start a ScheduleSourceConnector, which creates it, or name another with --schedules"
+            );
     }
 
     // Options on the command line override the properties file, which overrides the defaults.

@@ -14,10 +14,11 @@ namespace Moldau.Declarative.Kinds;
 /// Manages the dynamic configs of the cluster, of single brokers, of groups and of client metrics. Several teams may set keys of the
 /// cluster and its brokers, so that those that are not declared are removed only by pruning.
 /// </summary>
-internal sealed class ConfigKind : ResourceKind
+/// <param name="topics">The kind that creates the dead letter topics of groups.</param>
+internal sealed class ConfigKind(TopicKind topics) : ResourceKind
 {
     private const string Noun = "config",
-        DeadLetterKey = "errors.deadletterqueue.group.enable";
+        DeadLettersField = "dead-letters";
 
     // The controller sets it for eligible leader replicas (KIP-966), and refuses to remove it.
     private const string PermanentKey = "min.insync.replicas";
@@ -50,7 +51,7 @@ internal sealed class ConfigKind : ResourceKind
         if (fields[Cluster.Key] is { } cluster)
             declared[Cluster].Add(Cluster.Key, cluster.Place, SettingList.Read(cluster.Place, cluster, Cluster.Catalog));
         foreach (Family family in Families[1..])
-            declared[family].Read(fields[family.Key], problems, entry => SettingList.Read(entry.Place, entry.Value, family.Catalog));
+            declared[family].Read(fields[family.Key], problems, entry => Read(family, entry));
     }
 
     /// <inheritdoc/>
@@ -92,6 +93,27 @@ internal sealed class ConfigKind : ResourceKind
 
         if (configs.Count > 0)
             document["configs"] = configs;
+    }
+
+    // In a group, 'dead-letters: TOPIC' stands for two of its configs, and for the topic.
+    private SettingList Read(Family family, YamlEntry entry)
+    {
+        if (
+            family.Type != ConfigResourceType.Group
+            || entry.Value.AsMap().FirstOrDefault(static each => each.Key == DeadLettersField) is not { } line
+        )
+            return SettingList.Read(entry.Place, entry.Value, family.Catalog);
+        topics.AddDeadLetterTopic(line.Value.AsName(), line.Place);
+        YamlEntry[] expanded =
+        [
+            .. entry.Value.AsMap().Where(each => each != line),
+            line with
+            {
+                Key = DeadLetterSetup.TopicKey,
+            },
+            new(DeadLetterSetup.CopyKey, line.Place, new YamlValue(line.Place) { Text = "true" }),
+        ];
+        return SettingList.Read(entry.Place, entry.Value with { Entries = expanded }, family.Catalog);
     }
 
     private static async Task<IEnumerable<string>> ListAsync(Family family, ResourceTarget target, Scope scope)
@@ -172,7 +194,7 @@ internal sealed class ConfigKind : ResourceKind
     private static bool IsResolved(string warning, Planner planner) =>
         planner.Changes.Any(change =>
             warning.Contains($": {change.Kind} {change.Name} does not ", StringComparison.Ordinal)
-            && change.Fields.Any(static each => each is (DeadLetterKey, _, "true"))
+            && change.Fields.Any(static each => each is (DeadLetterSetup.EnableKey, _, "true"))
         );
 
     // A default deletes the records of all topics, so consent to it must not cover later ones. Returns null if some may be hidden.

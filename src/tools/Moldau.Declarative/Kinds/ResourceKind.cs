@@ -18,19 +18,23 @@ internal abstract class ResourceKind
     /// <param name="tables">The kind for tables, which needs a library that not every host has.</param>
     /// <param name="mirrors">The kind for mirrors, likewise. It comes before the topics, which leave its topics to it.</param>
     /// <param name="connectors">The kind for connectors, likewise. It comes last, because they need their topics and permissions.</param>
-    public static ResourceKind[] All(ResourceKind tables, ResourceKind mirrors, ResourceKind connectors) =>
+    public static ResourceKind[] All(ResourceKind tables, ResourceKind mirrors, ResourceKind connectors)
+    {
+        var topics = new TopicKind();
+        return
         [
             new SchemaKind(),
-            new ConfigKind(),
+            new ConfigKind(topics),
             new PolicyKind(),
             mirrors,
-            new TopicKind(),
+            topics,
             tables,
             new QuotaKind(),
             new UserKind(),
             new AclKind(),
             connectors,
         ];
+    }
 
     /// <summary>Returns the resources of a cluster as a document, without secrets.</summary>
     public static async Task<JsonObject> ExportAsync(IEnumerable<ResourceKind> kinds, ResourceTarget target, Scope scope)

@@ -26,6 +26,7 @@ internal sealed class TopicKind : ResourceKind
     ];
 
     private readonly Declared<Topic> declared = new(Noun);
+    private readonly Dictionary<string, Setting> deadLetterTopics = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public override IReadOnlyList<string> Sections => ["topics"];
@@ -42,12 +43,22 @@ internal sealed class TopicKind : ResourceKind
             );
         });
 
+    /// <summary>Has a topic exist, and take the dead letters of share groups. Unless it is declared too, it keeps its other configs.</summary>
+    public void AddDeadLetterTopic(string name, Place place) =>
+        deadLetterTopics.TryAdd(name, new Setting(DeadLetterSetup.EnableKey, place, "true", null));
+
     /// <inheritdoc/>
     public override async Task PlanAsync(Planner planner)
     {
+        foreach ((string name, Setting enable) in deadLetterTopics.Where(each => !declared.Contains(each.Key)))
+            declared.Add(
+                name,
+                enable.Place,
+                new Topic(name, null, null, new SettingList(enable.Place, ConfigCatalog.Topic, [])) { IsImplied = true }
+            );
         if (declared.Count == 0 && !planner.Pruned.Reaches(Noun))
             return;
-        List<Topic> wanted = [.. declared.All.Select(static each => each.Value)];
+        List<Topic> wanted = [.. declared.All.Select(each => WithDeadLetters(each.Value))];
         if (planner.IsDevelopment)
             wanted = await FitAsync(wanted, planner);
         ExistingTopics existing = await ExistingTopics.ReadAsync(planner.Target, name =>
@@ -112,6 +123,14 @@ internal sealed class TopicKind : ResourceKind
             ConfigCatalog.Topic
         );
     }
+
+    private Topic WithDeadLetters(Topic topic) =>
+        deadLetterTopics.TryGetValue(topic.Name, out Setting? enable) && !topic.Configs.Settings.Any(each => each.Key == enable.Key)
+            ? topic with
+            {
+                Configs = topic.Configs with { Settings = [.. topic.Configs.Settings, enable] },
+            }
+            : topic;
 
     private static async Task<List<Topic>> FitAsync(List<Topic> topics, Planner planner)
     {
@@ -226,7 +245,9 @@ internal sealed class TopicKind : ResourceKind
                     + $"or leave 'replicas' out"
             );
         IReadOnlyList<ConfigEntry> entries = existing.ConfigsOf(topic.Name);
-        return policies.WithDefaults(topic.Name, topic.Configs, entries).Compare(entries, ConfigSource.DynamicTopic, planner);
+        List<SettingChange> changes = policies.WithDefaults(topic.Name, topic.Configs, entries).Compare(entries, ConfigSource.DynamicTopic, planner);
+        changes.RemoveAll(each => topic.IsImplied && each.Request.Operation == ConfigOperation.Delete);
+        return changes;
     }
 
     private static async Task PlanUpdateAsync(
@@ -313,10 +334,13 @@ internal sealed class TopicKind : ResourceKind
     {
         // Tools such as Cruise Control, Debezium and managed services keep their state in topics that begin with __.
         Scope named = planner.Pruned.Naming("__");
+        HashSet<string> receipts = [.. declared.All.Select(static each => DeadLetterSetup.ReceiptsOf(each.Name))];
         string[] names =
         [
             .. from name in await existing.OfUsersAsync(planner.Pruned)
             where !declared.Contains(name) && !planner.MirrorTopics.ContainsKey(name)
+            // Without its receipts, a redrive would send the dead letters of a topic that stays a second time.
+            where !receipts.Contains(name)
             where !name.StartsWith("__", StringComparison.Ordinal) || named.Includes(Noun, name)
             select name,
         ];
@@ -343,5 +367,9 @@ internal sealed class TopicKind : ResourceKind
         }
     }
 
-    private sealed record Topic(string Name, int? Partitions, int? Replicas, SettingList Configs);
+    private sealed record Topic(string Name, int? Partitions, int? Replicas, SettingList Configs)
+    {
+        /// <summary>Gets whether only a group names the topic, for its dead letters.</summary>
+        public bool IsImplied { get; init; }
+    }
 }

@@ -40,6 +40,15 @@ internal sealed class TopicReaders(ChangeCheck check)
             );
         });
 
+    /// <summary>Warns before dead letters return to a topic, where the groups that have not failed on them see them again.</summary>
+    public Task BeforeRedriveAsync(string topic, IReadOnlyCollection<string?> failed) => check.RunAsync(Question, async () =>
+        {
+            // Each of several failed groups gets the records of the others.
+            string[] groups = [.. (await GroupsOfAsync(topic)).Where(group => !failed.All(each => each == group))];
+            if (groups.Length > 0)
+                check.Warn($"{Reading(groups)} {topic} too, and will see these records a second time");
+        });
+
     /// <summary>Warns before a topic is deleted.</summary>
     public Task BeforeDeletionAsync(string topic) => check.RunAsync(Question, async () =>
         {

@@ -653,4 +653,7 @@ internal static class RuleNames
 
     /// <summary>The topic of a captured table lacks rows, values or deletes, or the publication makes the application's updates fail.</summary>
     public const string ConnectorIncomplete = "connector-incomplete";
+
+    /// <summary>Scheduled records have become dead letters, or will because of their target or of retention.</summary>
+    public const string ConnectorSchedules = "connector-schedules";
 }

@@ -25,6 +25,18 @@ internal readonly record struct TimeText(DateTimeOffset Time, bool HasZone, bool
         return new(now - ago, typed.Offset is not null, IsTimeOfDay: true);
     }
 
+    /// <summary>Parses a time as <see cref="Read"/> does, but a time of day is the next one, and <c>+1h30m</c> is a delay.</summary>
+    public static TimeText? ReadAhead(string text, TimeProvider clock)
+    {
+        string trimmed = text.Trim();
+        if (
+            trimmed is not ['-', ..]
+            && TryParseAge(trimmed is ['+', >= '0' and <= '9', ..] ? $"-{trimmed[1..]}" : trimmed, out TimeSpan delay)
+        )
+            return new(clock.GetUtcNow() + delay, HasZone: true, IsTimeOfDay: false);
+        return Read(text, clock) is var read && read is { IsTimeOfDay: true } last ? last with { Time = last.Time.AddDays(1) } : read;
+    }
+
     /// <summary>Parses a time that does not depend on the clock; null for any other text.</summary>
     public static DateTimeOffset? ReadAbsolute(string text) => TypedTime.TryParse(text, out TypedTime typed, out _) ? typed.Instant : null;
 

@@ -14,6 +14,15 @@ internal sealed record GroupPartition(string Group, TopicPartition Partition, lo
     /// <summary>Gets the lag that the brokers report for a share group, negative if they do not know it; null for other groups.</summary>
     public long? ShareLag { get; init; }
 
+    /// <summary>Gets why the state of a share group is unknown.</summary>
+    public ErrorCode ShareError { get; init; }
+
+    /// <summary>Gets the number of offsets after its start that a share group has finished; 0 for other groups, and if it is unknown.</summary>
+    public long Finished { get; init; }
+
+    /// <summary>Gets the number of records that wait for the back-off of a share group; null for other groups, and if it is unknown.</summary>
+    public long? Waiting { get; init; }
+
     /// <summary>Gets the end of the partition; null if it does not answer.</summary>
     public long? End { get; init; }
 
@@ -29,7 +38,7 @@ internal sealed record GroupPartition(string Group, TopicPartition Partition, lo
     /// <summary>Gets the number of records that were not read; null if it is unknown.</summary>
     public long? Lag => Total?.Records;
 
-    /// <summary>Gets the age of the first record that was not read; null if it is unknown.</summary>
+    /// <summary>Gets the age of the first record that was not read, or that a share group has not finished; null if it is unknown.</summary>
     public long? LagSeconds => Lag == 0 ? 0 : Backlog?.Seconds;
 
     /// <summary>Gets whether the committed offset lies beyond the end, where the consumer's <c>auto.offset.reset</c> decides.</summary>
@@ -39,6 +48,8 @@ internal sealed record GroupPartition(string Group, TopicPartition Partition, lo
     public string? Warning =>
         IsBeyondEnd
             ? $"the committed offset {Committed} of {Partition} lies beyond its end {End}: the lag is unknown, and a consumer goes to its auto.offset.reset"
+        : Finished > 0 && Backlog is { Deleted: > 0 }
+            ? $"the oldest unfinished record of {Partition} has been deleted, at offset {Committed}"
         // A single offset may be the marker of a transaction.
         : Backlog is { Deleted: > 1 and var deleted }
             ? $"{Numbers.Of(deleted, "record")} of {Partition} had been deleted before the group read them"

@@ -9,7 +9,8 @@ namespace Moldau.Operations.Groups;
 /// </summary>
 internal sealed class GroupPositions
 {
-    public const string ShareType = "share";
+    public const string ShareType = "share",
+        ConsumerType = "consumer";
     private readonly IClusterAccess cluster;
     private readonly string group;
 
@@ -26,14 +27,38 @@ internal sealed class GroupPositions
     /// <summary>Gets whether <see cref="OpenAsync"/> has found members, which keep others from changing the offsets.</summary>
     public bool HasMembers { get; private init; }
 
+    private bool LacksType { get; init; }
+
     /// <summary>Returns the positions of a group whose type is known.</summary>
     public static GroupPositions Of(IClusterAccess cluster, GroupListing group) => new(cluster, group.Id, group.Type == ShareType);
 
-    /// <summary>Looks up the type of a group. One that does not exist counts as a consumer group.</summary>
-    public static async Task<GroupPositions> OpenAsync(IClusterAccess cluster, string group)
+    /// <summary>Looks up the type of a group.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="group">The group.</param>
+    /// <param name="type">
+    /// <see cref="ConsumerType"/> or <see cref="ShareType"/>: what a write creates if there is no such group. Null to create none.
+    /// </param>
+    /// <exception cref="UsageException">The group has the other type.</exception>
+    public static async Task<GroupPositions> OpenAsync(IClusterAccess cluster, string group, string? type = null)
     {
         GroupDescription description = await cluster.Admin.Groups.DescribeAsync(group, cluster.Cancellation);
-        return new GroupPositions(cluster, group, description.Type == ShareType) { HasMembers = description.Members.Count > 0 };
+        if (description.Error is ErrorCode.None or ErrorCode.GroupIdNotFound && DescribedGroup.IsMissing(description))
+            return new GroupPositions(cluster, group, type == ShareType) { LacksType = type is null };
+        bool isShare = description.Type == ShareType;
+        if (description.Error == ErrorCode.None && type is not null && isShare != (type == ShareType))
+            throw new UsageException($"group '{group}' is a {description.Type} group. To use its name for a {type} group, delete it first");
+        return new GroupPositions(cluster, group, isShare || type == ShareType) { HasMembers = description.Members.Count > 0 };
+    }
+
+    /// <summary>Throws if a write would create the group, whose type nobody has named: members of the other type would be refused.</summary>
+    /// <exception cref="UsageException">It would.</exception>
+    public async Task CheckTypeAsync()
+    {
+        // Brokers before Apache Kafka 4.0 may describe a group that has only offsets as dead.
+        if (LacksType && await ReadVisibleAsync() is [])
+            throw new UsageException(
+                $"group '{group}' does not exist. To create it, name its type: moldau group reset with --type {ConsumerType} or --type {ShareType}"
+            );
     }
 
     /// <summary>Returns the sentence about a group with offsets in topics that the user may not describe.</summary>
@@ -49,8 +74,10 @@ internal sealed class GroupPositions
     public Task<IReadOnlyList<CommittedOffset>> ReadVisibleAsync() => ReadAsync(static () => { });
 
     /// <summary>Sets offsets. The results have the error of each partition.</summary>
+    /// <exception cref="UsageException">As with <see cref="CheckTypeAsync"/>.</exception>
     public async Task<IReadOnlyList<CommittedOffset>> WriteAsync(List<CommittedOffset> offsets)
     {
+        await CheckTypeAsync();
         if (!IsShare)
             return await cluster.Admin.Groups.AlterOffsetsAsync(group, offsets, cluster.Cancellation);
         try

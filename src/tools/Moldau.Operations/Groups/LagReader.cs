@@ -28,6 +28,9 @@ internal static class LagReader
                     At(each.Partition, each.StartOffset) with
                     {
                         ShareLag = each.Lag,
+                        ShareError = each.Error,
+                        Finished = each.Finished ?? 0,
+                        Waiting = each.Waiting,
                     }
                 )
                 : (await session.Admin.Groups.AllOffsetsAsync(group.Id, hidesTopics, session.Cancellation))

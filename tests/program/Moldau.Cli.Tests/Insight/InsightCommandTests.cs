@@ -82,7 +82,7 @@ public sealed class InsightCommandTests(MoldauCli cli)
         string group = $"{id}\ta\r\nb\rc\u001b[2J\u009b",
             shown = $"{id}\ta\r\nb?c?[2J?";
         (await cli.RunAsync("topic", "create", topic)).Succeeded();
-        (await cli.RunAsync("group", "reset", group, "--topic", topic, "--to", "beginning")).Succeeded();
+        (await cli.RunAsync("group", "reset", group, "--type", "consumer", "--topic", topic, "--to", "beginning")).Succeeded();
         foreach (
             string[] arguments in (string[][])
                 [

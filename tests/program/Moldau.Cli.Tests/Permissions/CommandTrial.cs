@@ -59,6 +59,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 _ when command.Contains("mirror", StringComparison.Ordinal) => OfMirrorsAsync(command),
                 "apply" => OfFilesAsync(command),
                 "group" => OfGroupsAsync(command),
+                "dlq" => OfDeadLettersAsync(),
                 "transaction" => OfTransactionsAsync(command),
                 "cluster" => OfClusterAsync(command),
                 "config" => OfConfigsAsync(command),
@@ -207,6 +208,22 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
             },
             "is applied"
         );
+    }
+
+    private async Task<CommandRun> OfDeadLettersAsync()
+    {
+        await CreateAsync([
+            [1],
+        ]);
+        await ward.Ward.CreateAsync(
+            Other,
+            [
+                [1],
+            ]
+        );
+        RecordHeader[] origin = [RecordHeader.FromText("__dlq.errors.topic", Other)];
+        await Application.WriteAsync(ward.Ward.Client, 1, _ => new ProducerRecord(Topic, "job"u8.ToArray()) { Headers = origin });
+        return Shown($"dlq redrive {Topic} --origin {Other}", $"dlq show {Topic}", "sent back at");
     }
 
     private async Task<CommandRun> OfGroupsAsync(string command)

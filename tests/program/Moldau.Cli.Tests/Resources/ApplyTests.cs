@@ -61,6 +61,20 @@ public sealed class ApplyTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task One_line_gives_a_share_group_its_dead_letter_topic_which_keeps_its_configs_and_receipts()
+    {
+        const string Group = "configs: {groups: {billing: {dead-letters: dlq.billing}}}\n";
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        Assert.DoesNotContain("dead letter", (await node.ApplyAsync(Group)).Succeeded().Errors, StringComparison.Ordinal);
+        await node.PlanAsync(Group + "topics: {dlq.billing: {configs: {retention.ms: -1}}, dlq.billing.redriven: }");
+        AssertNoChanges(await node.PlanAsync(Group, "--check", "--prune", "--scope", "*"));
+        string export = await node.ExportAsync();
+        Assert.All(["topic.name: dlq.billing", "copy.record.enable: true", "group.enable: true", "retention.ms: -1"], line =>
+            Assert.Contains(line, export, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Nothing_changes_if_the_cluster_would_refuse_one_change()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();

@@ -294,7 +294,13 @@ internal sealed record WatchedPosition(TopicPartition Partition, long Offset, Me
 {
     public bool IsCommitted { get; init; } = true;
 
-    /// <summary>Gets by how much the offset has changed during the examination.</summary>
+    /// <summary>Gets the number of offsets after <see cref="Offset"/> that a share group has finished while earlier records take longer.</summary>
+    public long Finished { get; init; }
+
+    /// <summary>Gets the number of records that wait for the back-off of a share group.</summary>
+    public long Waiting { get; init; }
+
+    /// <summary>Gets how many offsets the group has finished during the examination.</summary>
     public long Advance { get; init; }
 
     /// <summary>Gets the number of records after <see cref="Offset"/>, by which rules judge. Without a commit it is an estimate.</summary>

@@ -71,7 +71,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         ];
         Dictionary<RecordPlace, Backlog> backlogs = await FirstUnread.MeasureAsync(
             Cluster,
-            all.SelectMany(static each => each.Positions).Select(static each => new RecordPlace(each.Partition, each.Offset)),
+            all.SelectMany(static each => each.Positions).SelectMany(static each => (RecordPlace[])[StartOf(each), FrontOf(each)]),
             partitions.ToDictionary(static each => each.Key, static each => each.Value.End),
             StartsOf(partitions)
         );
@@ -93,9 +93,18 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         NoteUnknownLag(watched, partitions);
         return watched;
 
-        WatchedPosition Measured(WatchedPosition position, History group) =>
-            Measure(position, group, backlogs[new RecordPlace(position.Partition, position.Offset)], partitions[position.Partition], young);
+        // One slow job does not put a share group behind, but retention deletes its oldest record first.
+        WatchedPosition Measured(WatchedPosition position, History group)
+        {
+            WatchedPosition measured = Measure(position, group, backlogs[FrontOf(position)], partitions[position.Partition], young);
+            return position.Finished == 0 ? measured : measured with { Seconds = backlogs[StartOf(position)].Seconds ?? measured.Seconds };
+        }
     }
+
+    private static RecordPlace StartOf(WatchedPosition position) => new(position.Partition, position.Offset);
+
+    // Where the group would be if it had finished its records in order.
+    private static RecordPlace FrontOf(WatchedPosition position) => new(position.Partition, position.Offset + position.Finished);
 
     // Without a commit the rules judge only the records of the last minutes. Older ones may be unread too, or skipped on purpose.
     private void NoteUnknownLag(IReadOnlyList<WatchedGroup> watched, IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions)
@@ -137,7 +146,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             Lag = records,
             Total = position.IsCommitted ? LagSum.Of(backlog.Records) : LagSum.WithoutCommit(log.Start, log.End),
             Seconds = seconds,
-            IsBehind = records > 0 && seconds >= ThresholdOf(group.Looks[^1]),
+            IsBehind = records > position.Waiting && seconds >= ThresholdOf(group.Looks[^1]),
         };
     }
 
@@ -199,14 +208,22 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(GroupDescription group) =>
+    private async Task<Dictionary<TopicPartition, Progress>> OffsetsAsync(GroupDescription group) =>
         group.Type == GroupPositions.ShareType
-            ? (await Cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: Cluster.Cancellation))
+            ? (await Cluster.Admin.ShareGroups.AllOffsetsAsync(group.Id, static () => { }, Cluster.Cancellation))
                 .Where(static each => each.StartOffset >= 0)
-                .ToDictionary(static each => each.Partition, static each => each.StartOffset)
+                .ToDictionary(
+                    static each => each.Partition,
+                    static each => new Progress(each.StartOffset, each.Finished ?? 0, each.Waiting ?? 0)
+                )
             : (await Cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: Cluster.Cancellation))
                 .Where(static each => each.Offset >= 0)
-                .ToDictionary(static each => each.Partition, static each => each.Offset);
+                .ToDictionary(static each => each.Partition, static each => new Progress(each.Offset));
+
+    private readonly record struct Progress(long Offset, int Finished = 0, int Waiting = 0)
+    {
+        public long Front => Offset + Finished;
+    }
 
     private sealed class History(int coordinator)
     {
@@ -214,8 +231,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         private const int LooksMax = 100;
 
         private readonly Dictionary<TopicPartition, MemberDescription> owners = [];
-        private Dictionary<TopicPartition, long>? first;
-        private Dictionary<TopicPartition, long> latest = [];
+        private Dictionary<TopicPartition, Progress>? first;
+        private Dictionary<TopicPartition, Progress> latest = [];
 
         public int Coordinator => coordinator;
 
@@ -227,7 +244,7 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
 
         public List<GroupDescription> Looks { get; } = [];
 
-        public void Add(GroupDescription group, Dictionary<TopicPartition, long> offsets, long now)
+        public void Add(GroupDescription group, Dictionary<TopicPartition, Progress> offsets, long now)
         {
             if (Looks.Count == LooksMax)
                 Looks.RemoveAt(LooksMax - 1);
@@ -249,13 +266,15 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             [
                 .. from id in latest.Keys.Union(owners.Keys)
                 where partitions.ContainsKey(id)
-                let offset = latest.TryGetValue(id, out long committed) ? committed : Assumed(partitions[id])
+                let now = latest.TryGetValue(id, out Progress committed) ? committed : new Progress(Assumed(partitions[id]))
                 orderby id.Topic, id.Partition
-                select new WatchedPosition(id, offset, owners.GetValueOrDefault(id))
+                select new WatchedPosition(id, now.Offset, owners.GetValueOrDefault(id))
                 {
                     IsCommitted = latest.ContainsKey(id),
                     // After the first commit it is unknown from where it has come.
-                    Advance = latest.ContainsKey(id) ? offset - first!.GetValueOrDefault(id, offset - 1) : 0,
+                    Advance = latest.ContainsKey(id) ? now.Front - first!.GetValueOrDefault(id, new Progress(now.Front - 1)).Front : 0,
+                    Finished = now.Finished,
+                    Waiting = now.Waiting,
                 },
             ];
 

@@ -4,7 +4,7 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds connectors whose tasks do not run, slots of PostgreSQL that hold back its WAL, and captured tables that are incomplete.</summary>
+/// <summary>Finds connectors whose tasks do not run, slots of PostgreSQL that hold back its WAL, incomplete tables, and undelivered schedules.</summary>
 internal static class ConnectorRules
 {
     // PostgreSQL's default max_wal_size. Volumes are sized for that, and a slot has no limit by default.
@@ -13,7 +13,15 @@ internal static class ConnectorRules
 
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
         (evidence.Connectors ?? [])
-            .SelectMany(connector => (Finding?[])[OfTasks(connector, evidence), OfSlot(connector, evidence), OfTables(connector, evidence)])
+            .SelectMany(connector =>
+                (Finding?[])
+                    [
+                        OfTasks(connector, evidence),
+                        OfSlot(connector, evidence),
+                        OfTables(connector, evidence),
+                        OfSchedules(connector, evidence),
+                    ]
+            )
             .OfType<Finding>();
 
     /// <summary>Returns whether a group is that of a sink with a finding of its own. Each retry of its tasks leaves the group.</summary>
@@ -99,6 +107,31 @@ internal static class ConnectorRules
                     Describe(connector, evidence)
                 ),
             ]
+        );
+    }
+
+    private static Finding? OfSchedules(ConnectorStatus connector, Evidence evidence)
+    {
+        long endangered = connector.Tasks.Sum(static task => task.Gauges.GetValueOrDefault("endangered_schedules"));
+        long dead = connector.Tasks.Sum(static task => task.Gauges.GetValueOrDefault("dead_schedules"));
+        if (endangered + dead == 0)
+            return null;
+        string topic = connector.Config.GetValueOrDefault("schedules.dead.letter.topic") is [_, ..] named
+            ? named
+            : $"dlq.{connector.Config.GetValueOrDefault("schedules.topic")}";
+        Remedy prevent = new(
+            "The log of its worker has the reasons. Raise retention.ms of the topic of schedules, or correct schedules.targets.",
+            Describe(connector, evidence)
+        );
+        Remedy inspect = new("The dead letters have the reasons.", ShellCommand.Of("dlq list", topic));
+        return new(
+            RuleNames.ConnectorSchedules,
+            endangered > 0 ? Severity.Warning : Severity.Notice,
+            Subject.Connector(connector.Name),
+            endangered > 0
+                ? $"Connector {connector.Name} has {Numbers.Of(endangered, "pending schedule")} that it will probably not deliver."
+                : $"Connector {connector.Name} could not deliver {Numbers.Of(dead, "schedule")} since its tasks started.",
+            [endangered > 0 ? prevent : inspect]
         );
     }
 

@@ -175,13 +175,14 @@ internal static class LagRules
                     "A slow member that commits only after many records looks the same. To tell, watch it for longer.",
                     ShellCommand.Of("doctor").With("--watch", 120)
                 ),
-                .. first.IsCommitted ? [skip] : Array.Empty<Remedy>(),
+                // A reset would deliver the finished records after it again.
+                .. first is { IsCommitted: true, Finished: 0 } ? [skip] : Array.Empty<Remedy>(),
             ]
         );
     }
 
     private static string OffByOne(WatchedPosition[] positions) =>
-        positions.All(static each => each.Lag == 1)
+        positions.All(static each => each is { Lag: 1, Finished: 0 })
             ? " Only the last record is left: the member may commit the offset of the record that it has read, instead of the next one."
             : "";
 

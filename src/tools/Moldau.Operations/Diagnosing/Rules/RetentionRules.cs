@@ -16,15 +16,17 @@ internal static class RetentionRules
         from watched in evidence.Groups
         from topic in watched.Positions.Where(static each => each.IsCommitted).GroupBy(static each => each.Partition.Topic)
         let finding = Lost(evidence, watched, [.. topic])
-            ?? Threatened(evidence, watched, topic.Key, [.. topic.Where(static each => each.IsBehind)])
+            ?? Threatened(evidence, watched, topic.Key, [.. topic.Where(static each => each.IsBehind || each.Finished > 0)])
         where finding is not null
         select finding;
 
     private static Finding? Lost(Evidence evidence, WatchedGroup group, WatchedPosition[] positions)
     {
-        long Missed(WatchedPosition each) => evidence.Partitions[each.Partition].Start - each.Offset;
+        long Deleted(WatchedPosition each) => evidence.Partitions[each.Partition].Start - each.Offset;
+        // Of the deleted records, a share group may have finished all but the first.
+        long Missed(WatchedPosition each) => Math.Max(1, Deleted(each) - each.Finished);
         // A single offset may be the marker of a transaction.
-        WatchedPosition[] overtaken = [.. positions.Where(each => Missed(each) > 1)];
+        WatchedPosition[] overtaken = [.. positions.Where(each => Deleted(each) > 1)];
         if (overtaken.Length == 0)
             return null;
         string topic = overtaken[0].Partition.Topic;

@@ -7,6 +7,9 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// <summary>Finds share groups that have lost records, or whose dead letter topics do not work.</summary>
 internal static class ShareGroupRules
 {
+    // Leaves room for the prefix, and for the suffix of the topic with the receipts of redrives.
+    private const int TopicCharactersMax = 200;
+
     private const string TopicKey = "errors.deadletterqueue.topic.name",
         EnableKey = "errors.deadletterqueue.group.enable";
 
@@ -16,6 +19,7 @@ internal static class ShareGroupRules
             .. Lost(evidence, EventCatalog.RecordsUndelivered, Undelivered),
             .. Lost(evidence, EventCatalog.RecordsDiscarded, Discarded),
             .. Lost(evidence, EventCatalog.DeadLettersDropped, Dropped),
+            .. Rejected(evidence),
         ];
 
     /// <summary>Returns whether records of a group wait for its dead letter topic, which explains that it does not advance.</summary>
@@ -39,7 +43,7 @@ internal static class ShareGroupRules
                     waiting == 0
                         ? ""
                         : $" It keeps {Numbers.Of(waiting, "record")} until it can, "
-                            + "and stalls share.partition.max.record.locks records after the first of a partition."
+                            + "and a partition stalls when they reach share.partition.max.record.locks."
                 ),
             [
                 RemedyFor(evidence, worst),
@@ -86,6 +90,30 @@ internal static class ShareGroupRules
             explanation.Remedies
         );
 
+    // A notice, because an application may reject records that nobody needs.
+    private static IEnumerable<Finding> Rejected(Evidence evidence) =>
+        from each in evidence.EventsOf(EventCatalog.RecordsRejected)
+        where evidence.SeverityOfLoss(each.LastMs, Severity.Warning) is not null
+        group each by each.Subject into same
+        let last = same.Last()
+        select new Finding(
+            RuleNames.RecordsDropped,
+            Severity.Notice,
+            Subject.Group(last.Subject),
+            $"Share group {last.Subject} has dropped records of {Phrases.List(same.Select(static each => each.Text(EventField.Topic) ?? "").Distinct())}, "
+                + $"last {evidence.Ago(last.LastMs)}: its members have rejected them, and the group has no dead letter queue.",
+            [KeepDeadLetters(last.Subject), new Remedy("This shows one of them.", Show(last))]
+        );
+
+    private static Remedy KeepDeadLetters(string group)
+    {
+        string name = string.Concat(group.Take(TopicCharactersMax).Select(static each => char.IsAsciiLetterOrDigit(each) ? each : '-'));
+        return new Remedy(
+            "To keep such records from now on, give the group a dead letter topic.",
+            ShellCommand.Of("config set", "group").With("--name", group).With("--dead-letters", $"dlq.{name}")
+        );
+    }
+
     // Earlier releases name no range, and count other records as a repeat.
     private static long RecordsOf(ClusterEvent each) =>
         (each.Number(EventField.Records) ?? 1) + (each.Text(EventField.FirstOffset) is null ? each.Count - 1 : 0);
@@ -116,7 +144,7 @@ internal static class ShareGroupRules
                     "Its members fail on them, or need longer than share.record.lock.duration.ms. This shows the record.",
                     Show(last)
                 ),
-                new Remedy($"To keep such records, give the group a topic in {TopicKey}."),
+                KeepDeadLetters(last.Subject),
             ]
         );
 

@@ -1,0 +1,199 @@
+using System.Text;
+using System.Text.Json;
+using Moldau.Client;
+using Moldau.Client.Producing;
+using Moldau.Client.Sharing;
+using Moldau.Processes;
+using Moldau.Protocol.Batches;
+
+namespace Moldau.Cli.Tests;
+
+/// <summary>Tests the commands of a job queue: its setup, its dead letters, and schedules.</summary>
+public sealed class DeadLetterCommandTests(MoldauCli cli)
+{
+    private readonly string jobs = MoldauCli.NewName("jobs"),
+        dead = MoldauCli.NewName("dlq.jobs");
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_job_of_a_share_group_waits_becomes_a_dead_letter_and_returns_once_as_it_was()
+    {
+        await RunAsync($"topic create {jobs} --partitions 3");
+        Assert.Contains(
+            "--type share",
+            (await cli.RunAsync("group", "reset", jobs, "--topic", jobs, "--to", "end")).Errors,
+            StringComparison.Ordinal
+        );
+        await RunAsync($"group reset {jobs} --type share --topic {jobs} --to beginning");
+        await RunAsync(
+            $"config set group --name {jobs} --dead-letters {dead} share.release.backoff.mode=fixed share.release.backoff.ms=600000"
+        );
+        await RunAsync($"group reset {jobs}-audit --type consumer --topic {jobs} --to end");
+        (
+            await cli.RunWithInputAsync(
+                "later\norder 17\norder 18\n",
+                "produce",
+                jobs,
+                "--partition",
+                "2",
+                "--key",
+                "k",
+                "--header",
+                "type=mail"
+            )
+        ).Succeeded();
+        await FailAsync(3);
+
+        JsonElement partition = (await cli.JsonAsync("group", "describe", jobs)).GetProperty("partitions")[2];
+        Assert.Equal((0, 1), (partition.GetProperty("start").GetInt64(), partition.GetProperty("waiting").GetInt64()));
+        Assert.InRange(partition.GetProperty("lagSeconds").GetInt64(), 0, 600);
+        await RunAsync($"consume {dead} --from beginning --max 2");
+        JsonElement kind = Assert.Single((await cli.JsonAsync("dlq", "list", dead)).EnumerateArray());
+        Assert.Equal((jobs, 2, "order # is unknown"), (Text(kind, "origin"), kind.GetProperty("open").GetInt32(), Text(kind, "cause")));
+
+        Assert.Equal(2, (await cli.RunAsync("dlq", "redrive", dead)).ExitCode);
+        Finished dry = await RunAsync($"dlq redrive {dead} --dry-run");
+        Assert.Contains($"group {jobs}-audit reads {jobs} too", dry.Errors, StringComparison.Ordinal);
+        Assert.Equal(["would send back 2 dead letters"], dry.Lines);
+        Assert.Equal(["sent back 1 dead letter"], (await RunAsync($"dlq redrive {dead} --origin {jobs} --cause 18")).Lines);
+        Assert.Equal(["sent back 1 dead letter"], (await RunAsync($"dlq redrive {dead} --origin {jobs}")).Lines);
+        Assert.Equal(["sent back 0 dead letters"], (await RunAsync($"dlq redrive {dead} --origin {jobs}")).Lines);
+
+        JsonElement[] returned = (await ReadJobsAsync())[3..];
+        Assert.Equal(["order 18", "order 17"], returned.Select(static each => Text(each, "value")));
+        Assert.All(returned, static each =>
+            Assert.Equal(
+                (2, "k", """[{"key":"type","value":"mail"}]"""),
+                (each.GetProperty("partition").GetInt32(), Text(each, "key"), each.GetProperty("headers").GetRawText())
+            )
+        );
+        Assert.Equal(
+            2,
+            (await RunAsync($"dlq show {dead}")).Lines.Count(static line =>
+                line.StartsWith("State   sent back at", StringComparison.Ordinal)
+            )
+        );
+    }
+
+    [Fact]
+    public async Task Two_operators_and_an_interruption_send_each_dead_letter_once()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1");
+        await WriteLettersAsync([.. Enumerable.Range(0, 300).Select(number => Letter($"{number}", "__dlq", jobs))]);
+        string[] slowly = ["dlq", "redrive", dead, "--origin", jobs, "--rate", "50"];
+
+        Assert.Equal(130, (await cli.InterruptAsync("To ", slowly)).ExitCode);
+        Finished[] both = await Task.WhenAll(cli.RunAsync(slowly), cli.RunAsync(slowly));
+        await RunAsync($"dlq redrive {dead} --origin {jobs}");
+
+        Assert.All(both, static run =>
+            Assert.True(run.ExitCode == 0 || run.Errors.Contains("another redrive", StringComparison.Ordinal), run.Errors)
+        );
+        Assert.Equal(
+            Enumerable.Range(0, 300).Select(static number => $"{number}"),
+            (await ReadJobsAsync()).Select(static each => Text(each, "value"))
+        );
+    }
+
+    [Fact]
+    public async Task Only_complete_dead_letters_of_named_origins_are_sent_back_and_the_others_are_named()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1 --config max.message.bytes=1000");
+        string noise = Convert.ToBase64String(System.Security.Cryptography.RandomNumberGenerator.GetBytes(3000));
+        await WriteLettersAsync([
+            Letter("of connect", "__connect", jobs),
+            Letter("forged", "__dlq", $"{jobs}-payments"),
+            Letter("cut", "__dlq", jobs, RecordHeader.FromText("__dlq.errors.omitted", "key")),
+            Letter("moved", "__dlq", jobs, RecordHeader.FromText("__dlq.errors.partition", "7")),
+            Letter(noise, "__dlq", jobs),
+            Letter("of a worker", "__dlq", jobs),
+        ]);
+
+        Finished run = await cli.RunAsync("dlq", "redrive", dead, "--origin", jobs);
+
+        Assert.Equal((1, "sent back 2 dead letters"), (run.ExitCode, run.Lines.Single()));
+        Assert.All(["it lacks: key", "has no partition 7", "Its origin refuses it"], text =>
+            Assert.Contains(text, run.Errors, StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            [("of connect", 0), ("of a worker", 0)],
+            (await ReadJobsAsync()).Select(static each => (Text(each, "value"), each.GetProperty("headers").GetArrayLength()))
+        );
+        Assert.DoesNotContain($"{jobs}-payments", (await RunAsync("topic list")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_topic_that_was_created_again_does_not_inherit_receipts()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1");
+        foreach (string value in (string[])["first", "second"])
+        {
+            await WriteLettersAsync([Letter(value, "__dlq", jobs)]);
+            Assert.Equal(["sent back 1 dead letter"], (await RunAsync($"dlq redrive {dead} --origin {jobs}")).Lines);
+            await RunAsync($"topic delete {dead}");
+        }
+    }
+
+    [Fact]
+    public async Task Produce_writes_schedules_for_a_time_that_is_clear()
+    {
+        string[] produce = ["produce", "reminders", "--schedules", jobs, "--key", "k", "--key-as-id", "--at"];
+        Assert.Contains("does not exist", (await cli.RunWithInputAsync("a\n", [.. produce, "+1h"])).Errors, StringComparison.Ordinal);
+        await RunAsync($"topic create {jobs} --partitions 1");
+        foreach (string unclear in (string[])["2099-01-31T09:00", "2001-01-31T09:00Z", "soon"])
+            Assert.Equal(2, (await cli.RunWithInputAsync("a\n", [.. produce, unclear])).ExitCode);
+        (await cli.RunWithInputAsync("a\n", [.. produce, "2099-01-31T09:00+01:00"])).Succeeded();
+        Assert.Equal(
+            ["__schedule.at=4073529600000", "__schedule.topic=reminders", "__schedule.id=k", "__schedule.key=k"],
+            Assert
+                .Single(await ReadJobsAsync())
+                .GetProperty("headers")
+                .EnumerateArray()
+                .Select(static each => $"{Text(each, "key")}={Text(each, "value")}")
+        );
+    }
+
+    private static string? Text(JsonElement json, string name) => json.GetProperty(name).GetString();
+
+    private ProducerRecord Letter(string value, string kind, string origin, params RecordHeader[] further) =>
+        new(dead, Encoding.UTF8.GetBytes(value))
+        {
+            Headers = (RecordHeader[])
+                [RecordHeader.FromText($"{kind}.errors.topic", origin), RecordHeader.FromText($"{kind}.errors.partition", "0"), .. further],
+        };
+
+    private async Task<Finished> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Succeeded();
+
+    private async Task<JsonElement[]> ReadJobsAsync() =>
+        MoldauCli.Lines(await RunAsync($"consume {jobs} --from beginning --exit-at-end --format json -X isolation.level=read_committed"));
+
+    private async Task WriteLettersAsync(ProducerRecord[] letters)
+    {
+        await RunAsync($"topic create {dead} --partitions 1");
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using var producer = new Producer(client);
+        foreach (ProducerRecord letter in letters)
+            await producer.EnqueueAsync(letter, Cancellation);
+        await producer.FlushAsync(Cancellation);
+    }
+
+    // Releases the job "later", and rejects the others.
+    private async Task FailAsync(int count)
+    {
+        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using var consumer = new ShareConsumer(client, new() { GroupId = jobs, AcknowledgementMode = AcknowledgementMode.Explicit });
+        consumer.Subscribe([jobs]);
+        await foreach (SharedRecord job in consumer.ReadAsync(Cancellation))
+        {
+            if (Encoding.UTF8.GetString(job.Value.Span) is not "later" and var text)
+                consumer.Reject(job, $"{text} is unknown");
+            else
+                consumer.Release(job, "not now");
+            if (--count == 0)
+                break;
+        }
+
+        await consumer.CommitAsync(Cancellation);
+    }
+}
