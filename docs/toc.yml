@@ -42,6 +42,8 @@
     href: tasks/topics.md
   - name: Consumer groups
     href: tasks/groups.md
+  - name: A job queue
+    href: tasks/job-queue.md
   - name: Web console
     href: tasks/console.md
   - name: Topics, users and ACLs from git
@@ -189,6 +191,8 @@
     href: integrations/connect.md
   - name: Change data capture and sinks
     href: integrations/change-data-capture.md
+  - name: Scheduled records
+    href: integrations/scheduled-records.md
   - name: Iceberg tables
     href: integrations/tables.md
   - name: Schema registry
@@ -291,6 +295,8 @@
       href: reference/outbox.md
     - name: Share groups
       href: reference/share-groups.md
+    - name: Dead letters
+      href: reference/dead-letters.md
     - name: Testing
       href: reference/testing.md
   - name: Stream processing
