@@ -150,6 +150,8 @@ internal static class CellCatalog
         new CompactionCell("compaction-lz4", BigRecord, Confluent.Kafka.CompressionType.Lz4),
         new RebalanceCell(),
         new ShareCell(),
+        new SlowJobCell(),
+        new ScheduleCell(),
         new StartCell(),
         new RecoveryCell(1, isStoppedToo: false),
         new RecoveryCell(50, isStoppedToo: false),
