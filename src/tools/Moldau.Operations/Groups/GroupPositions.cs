@@ -57,7 +57,7 @@ internal sealed class GroupPositions
         // Brokers before Apache Kafka 4.0 may describe a group that has only offsets as dead.
         if (LacksType && await ReadVisibleAsync() is [])
             throw new UsageException(
-                $"group '{group}' does not exist. To create it, name its type: moldau group reset with --type {ConsumerType} or --type {ShareType}"
+                $"group '{group}' does not exist. To create it, name its type with --type {ConsumerType} or --type {ShareType}"
             );
     }
 

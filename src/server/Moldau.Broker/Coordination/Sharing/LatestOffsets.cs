@@ -1,6 +1,5 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Sharing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Coordinators.Sharing;
@@ -18,11 +17,11 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
     /// <summary>Returns what the leaders know. Partitions whose leader does not answer are missing.</summary>
     /// <param name="groupId">The group.</param>
     /// <param name="wanted">The partitions.</param>
-    /// <param name="waits">The waiting records of this node.</param>
+    /// <param name="waits">Returns the number of waiting records of a partition that this node leads.</param>
     public async Task<IReadOnlyDictionary<(Uuid TopicId, int Partition), PartitionEnd>> FindAsync(
         string groupId,
         IEnumerable<(Uuid TopicId, int Partition)> wanted,
-        ShareWaits waits
+        Func<SharePartitionKey, int> waits
     )
     {
         var found = new Dictionary<(Uuid TopicId, int Partition), PartitionEnd>();
@@ -43,7 +42,7 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
     private void AddOwn(
         string groupId,
         IEnumerable<(Uuid TopicId, int Partition)> wanted,
-        ShareWaits waits,
+        Func<SharePartitionKey, int> waits,
         Dictionary<(Uuid TopicId, int Partition), PartitionEnd> found
     )
     {
@@ -51,7 +50,7 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
         {
             if (partitions.Find(topicId, partition, out IPartition? hosted) != ErrorCode.None)
                 continue;
-            var end = new PartitionEnd(hosted!.HighWatermark, waits.Of(new SharePartitionKey(groupId, topicId, partition)));
+            var end = new PartitionEnd(hosted!.HighWatermark, waits(new SharePartitionKey(groupId, topicId, partition)));
             lock (found)
                 found[(topicId, partition)] = end;
         }

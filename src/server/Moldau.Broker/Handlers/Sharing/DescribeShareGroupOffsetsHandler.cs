@@ -69,7 +69,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(
             states
                 .Where(static state => state.Answer.State?.StartOffset >= 0)
                 .Select(static state => (state.Key.TopicId, state.Key.Partition)),
-            waits
+            waits.Of
         );
         foreach (var topic in states.GroupBy(static state => state.Key.TopicId))
         {
