@@ -140,7 +140,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             ("topic", letters),
             ("key", "42"),
             ("value", "first\r\nsecond & <third>"),
-            ("headers", $"origin: shop\r\n__dlq.errors.topic: {topic}\r\n__dlq.errors.message: no stock")
+            ("headers", $"origin: shop\r\n__dlq.errors.topic: {topic}\r\n__dlq.errors.partition: 0\r\n__dlq.errors.message: no stock")
         );
         Assert.Contains("<p class=\"bad\">It could not be handled: no stock</p>", page, StringComparison.Ordinal);
         Assert.Contains("<h2>Redrive</h2>", page, StringComparison.Ordinal);
@@ -148,6 +148,14 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         string copy = await DoneAsync("copy-record", ("topic", letters), ("partition", "0"), ("offset", "0"), ("target", topic));
         Assert.Contains("<dt>origin</dt>", copy, StringComparison.Ordinal);
         Assert.DoesNotContain("no stock", copy, StringComparison.Ordinal);
+        (_, string again) = await browser.ActAsync(
+            "copy-record",
+            ("topic", letters),
+            ("partition", "0"),
+            ("offset", "0"),
+            ("target", topic)
+        );
+        Assert.Contains("This dead letter was sent back at", again, StringComparison.Ordinal);
         Finished read = (await cli.RunAsync("consume", topic, "--from", "beginning", "--max", "1", "--json")).Succeeded();
         Assert.Contains(
             "first\\nsecond & <third>",

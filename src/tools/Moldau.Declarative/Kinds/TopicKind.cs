@@ -245,7 +245,9 @@ internal sealed class TopicKind : ResourceKind
                     + $"or leave 'replicas' out"
             );
         IReadOnlyList<ConfigEntry> entries = existing.ConfigsOf(topic.Name);
-        List<SettingChange> changes = policies.WithDefaults(topic.Name, topic.Configs, entries).Compare(entries, ConfigSource.DynamicTopic, planner);
+        List<SettingChange> changes = policies
+            .WithDefaults(topic.Name, topic.Configs, entries)
+            .Compare(entries, ConfigSource.DynamicTopic, planner);
         changes.RemoveAll(each => topic.IsImplied && each.Request.Operation == ConfigOperation.Delete);
         return changes;
     }

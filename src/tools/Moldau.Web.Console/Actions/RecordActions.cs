@@ -6,6 +6,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
+using Moldau.Operations.DeadLetters;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -15,7 +16,6 @@ using Moldau.Security;
 using Moldau.Web.Forms;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
-using Moldau.Web.Records;
 using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Actions;
@@ -66,8 +66,8 @@ internal static class RecordActions
         };
 
     /// <summary>
-    /// Gets the form that writes a record once more, byte by byte. A dead letter that goes back to its topic is none any more: it loses
-    /// the headers that say why.
+    /// Gets the form that writes a record once more, byte by byte. A dead letter goes back to its topic only once, and loses the
+    /// headers that say why it was one.
     /// </summary>
     public static Form Copy { get; } =
         new(
@@ -130,13 +130,13 @@ internal static class RecordActions
     private static async Task<Outcome> CopyAsync(FormRequest form)
     {
         (ConsumedRecord record, _) = await RecordPage.FindAsync(form, form.Cluster);
-        if (DeadLetter.RefusalOf(record) is { } refusal)
+        var letter = new DeadLetter(record);
+        if (letter.Incompleteness is { } refusal)
             throw new PageException(409, refusal);
         string target = (await form.FindTopicAsync("target")).Name;
-        IEnumerable<RecordHeader> headers = record.Headers.ToArray();
-        if (DeadLetter.Of(record)?.Topic == target)
-            headers = headers.Where(static header => !DeadLetter.IsAbout(header));
-        return await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = headers.ToArray() });
+        return letter.Origin == target
+            ? OutcomeOf(await Redrive.OneAsync(form.Cluster, record, target))
+            : await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = record.Headers.ToArray() });
     }
 
     private static async Task<(NullableBytes Key, NullableBytes Value)> EncodeAsync(
@@ -205,12 +205,12 @@ internal static class RecordActions
         }
     }
 
-    private static async Task<Outcome> WriteAsync(FormRequest form, ProducerRecord record)
-    {
-        DeliveryReport written = await form.Producer.ProduceAsync(record, form.Cluster.Cancellation);
-        return new Outcome(
-            $"record?topic={Uri.EscapeDataString(record.Topic)}&partition={written.Partition.Partition}&offset={written.Offset}",
+    private static async Task<Outcome> WriteAsync(FormRequest form, ProducerRecord record) =>
+        OutcomeOf(await form.Producer.ProduceAsync(record, form.Cluster.Cancellation));
+
+    private static Outcome OutcomeOf(DeliveryReport written) =>
+        new(
+            $"record?topic={Uri.EscapeDataString(written.Partition.Topic)}&partition={written.Partition.Partition}&offset={written.Offset}",
             $"The record is written to {written.Partition}, at offset {written.Offset}."
         );
-    }
 }

@@ -150,6 +150,7 @@ internal static class GroupPage
             new("Topic", "topic"),
             new("Partition", "partition", true),
             new("Start", "start", true),
+            new("Waiting", "waiting", true),
             new("Lag (records)", "lag", true),
             new("Lag (time)", "lagSeconds", true)
         );
@@ -158,6 +159,7 @@ internal static class GroupPage
                 Cell.Topic(each.Partition.Topic),
                 Cell.Id(each.Partition.Partition),
                 Cell.Id(each.Committed),
+                Cell.Count(each.Waiting),
                 LagOf(each),
                 Cell.Seconds(each.LagSeconds)
             );

@@ -1,8 +1,8 @@
 using Moldau.Client.Consuming;
+using Moldau.Operations.DeadLetters;
 using Moldau.Web.Actions;
 using Moldau.Web.Forms;
 using Moldau.Web.Markup;
-using Moldau.Web.Records;
 
 namespace Moldau.Web.Pages;
 
@@ -12,9 +12,10 @@ internal static class RecordCopyForm
     /// <summary>Writes the button and its form; nothing for a dead letter that cannot be sent back.</summary>
     public static void Write(ActionBar bar, ConsumedRecord record)
     {
-        if (DeadLetter.RefusalOf(record) is not null)
+        var letter = new DeadLetter(record);
+        if (letter.Incompleteness is not null)
             return;
-        string? origin = DeadLetter.Of(record)?.Topic;
+        string? origin = letter.Refusal is null ? letter.Origin : null;
         string exception = origin is null ? "" : ", except those that say why it is a dead letter";
         var values = new FormValues(
             ("topic", record.Partition.Topic),

@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Client.Consuming;
 using Moldau.Http;
 using Moldau.Operations;
+using Moldau.Operations.DeadLetters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Records;
 using Moldau.Operations.Registries;
@@ -37,9 +38,9 @@ internal static class RecordPage
             <dt>Offset</dt><dd>{record.Offset}</dd><dt>Time (UTC)</dt><dd>{Numbers.Time(record.TimestampMs)}</dd></dl>
             """
         );
-        if (DeadLetter.Of(record) is { } letter)
-            DeadLetterNotice.Write(html, letter);
-        if (DeadLetter.RefusalOf(record) is { } refusal)
+        var letter = new DeadLetter(record);
+        DeadLetterNotice.Write(html, letter);
+        if (letter.Incompleteness is { } refusal)
             html.Write($"<p class=\"bad\">{refusal}</p>");
         WriteChoice(html, page, record);
         // The list of records shows this element when a line expands.
