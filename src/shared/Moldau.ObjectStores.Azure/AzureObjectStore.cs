@@ -40,13 +40,13 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
     {
         await CheckEncryptionAsync(cancellation);
-        var options = new BlobUploadOptions { Conditions = replaces ? null : new BlobRequestConditions { IfNoneMatch = ETag.All } };
+        var options = new BlobUploadOptions { Conditions = ConditionsOf(replaces) };
         try
         {
             await BeginOffThreadAsync(() => Blob(name).UploadAsync(new ReadOnlyMemoryStream(content), options, cancellation), cancellation);
             return true;
         }
-        catch (RequestFailedException failure) when (!replaces && failure.ErrorCode is "BlobAlreadyExists" or "ConditionNotMet")
+        catch (RequestFailedException failure) when (!replaces && IsTaken(failure))
         {
             return false;
         }
@@ -133,6 +133,10 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
             _ => null,
         };
 
+    private static BlobRequestConditions? ConditionsOf(bool replaces) => replaces ? null : new() { IfNoneMatch = ETag.All };
+
+    private static bool IsTaken(RequestFailedException failure) => failure.ErrorCode is "BlobAlreadyExists" or "ConditionNotMet";
+
     private StoreRefusal Explain(RequestFailedException answer, string said) =>
         (answer.ErrorCode, answer.Status) switch
         {
@@ -209,8 +213,19 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
             ids.Add(id);
         }
 
-        public Task CommitAsync(CancellationToken cancellation) =>
-            store.BeginOffThreadAsync(() => store.Blob(name).CommitBlockListAsync(ids, options: null, cancellation), cancellation);
+        public async Task<bool> CommitAsync(bool replaces, CancellationToken cancellation)
+        {
+            var options = new CommitBlockListOptions { Conditions = ConditionsOf(replaces) };
+            try
+            {
+                await store.BeginOffThreadAsync(() => store.Blob(name).CommitBlockListAsync(ids, options, cancellation), cancellation);
+                return true;
+            }
+            catch (RequestFailedException failure) when (!replaces && IsTaken(failure))
+            {
+                return false;
+            }
+        }
 
         public Task DiscardAsync(CancellationToken cancellation) => Task.CompletedTask;
     }

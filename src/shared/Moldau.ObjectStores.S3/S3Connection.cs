@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Amazon;
 using Amazon.Runtime;
+using Amazon.Runtime.CredentialManagement;
 using Amazon.S3;
 using Amazon.SecurityToken;
 using static Moldau.ObjectStores.StoreKeys;
@@ -98,12 +99,21 @@ internal sealed class S3Connection
             "WebIdentityTokenFileCredentialsProvider" => AssumeRoleWithWebIdentityCredentials.FromEnvironmentVariables,
             "ContainerCredentialsProvider" => static () => new GenericContainerCredentials(),
             "InstanceProfileCredentialsProvider" => static () => new InstanceProfileAWSCredentials(),
+            "ProfileCredentialsProvider" => ProfileCredentials,
             "AnonymousCredentialsProvider" => static () => new AnonymousAWSCredentials(),
             _ => throw new StoreSettingException(
                 CredentialsProvider,
                 "Java classes cannot be loaded. Remove the key, and the SDK searches variables, profiles and the role of the machine"
             ),
         };
+    }
+
+    private static AWSCredentials ProfileCredentials()
+    {
+        string profile = StoreSettings.Variable("AWS_PROFILE") ?? "default";
+        return new CredentialProfileStoreChain().TryGetAWSCredentials(profile, out AWSCredentials found)
+            ? found
+            : throw new InvalidOperationException($"the AWS profile {profile} does not exist, or has no credentials");
     }
 
     private sealed class TrustingClients : HttpClientFactory

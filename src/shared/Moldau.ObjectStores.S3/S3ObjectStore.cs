@@ -11,15 +11,17 @@ namespace Moldau.ObjectStores.S3;
 /// <summary>
 /// Represents a store in a bucket. It uses only what S3's relatives have too: no chunked signatures, and no DeleteObjects.
 /// </summary>
-internal sealed class S3ObjectStore : BoundedObjectStore
+internal sealed class S3ObjectStore : BoundedObjectStore, ILabelingStore
 {
     private const int PutAttempts = 4;
+    private const string LabelName = "x-amz-meta-moldau-label";
 
     private readonly StoreSettings settings;
     private readonly S3Connection connection;
     private readonly Lazy<AmazonS3Client> client;
     private readonly string bucket;
     private readonly S3StorageClass? storageClass;
+    private readonly S3CannedACL? acl;
     private readonly ServerSideEncryptionMethod? encryption;
 
     public S3ObjectStore(StoreSettings settings, IScheduler scheduler)
@@ -31,6 +33,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         client = new Lazy<AmazonS3Client>(connection.Create, LazyThreadSafetyMode.PublicationOnly);
         bucket = settings.Text(StoreKeys.Bucket)!;
         storageClass = settings.Text(StoreKeys.StorageClass) is { } name ? S3StorageClass.FindValue(name) : null;
+        acl = settings.Text(StoreKeys.CannedAcl) is { } canned ? S3CannedACL.FindValue(canned) : null;
         encryption = settings.Text(StoreKeys.Encryption) is { } method ? ServerSideEncryptionMethod.FindValue(method) : null;
     }
 
@@ -41,21 +44,27 @@ internal sealed class S3ObjectStore : BoundedObjectStore
     public static TimeSpan CallTimeOf(StoreSettings settings) =>
         settings.Number(StoreKeys.CallTimeout) is { } ms ? TimeSpan.FromMilliseconds(ms) : DefaultCallTime;
 
-    protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
+    public IObjectUpload BeginUpload(string key, string label)
     {
-        await CheckEncryptionAsync(cancellation);
-        try
-        {
-            await PutObjectAsync(name, content, replaces, cancellation);
-            return true;
-        }
-        catch (AmazonS3Exception failure) when (!replaces && failure.StatusCode == HttpStatusCode.PreconditionFailed)
-        {
-            return false;
-        }
+        string name = NameOf(key);
+        return BeginUpload(key, new Parts(this, name, label), (content, replaces, limit) =>
+            WriteAsync(name, label, content, replaces, limit)
+        );
     }
 
-    protected override IUploadParts CreateParts(string name) => new Parts(this, name);
+    public Task<string?> ReadLabelAsync(string key, CancellationToken cancellation) =>
+        CallAsync(
+            "read",
+            key,
+            async Task<string?> (limit) =>
+                (await SendAsync(s3 => s3.GetObjectMetadataAsync(bucket, NameOf(key), limit), limit)).Metadata[LabelName],
+            cancellation
+        );
+
+    protected override Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation) =>
+        WriteAsync(name, label: null, content, replaces, cancellation);
+
+    protected override IUploadParts CreateParts(string name) => new Parts(this, name, label: null);
 
     protected override async Task<int> ReadRangeAsync(string name, long position, Memory<byte> target, CancellationToken cancellation)
     {
@@ -161,13 +170,35 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             : RequireEncryptionAsync(
                 StoreKeys.Encryption,
                 async name =>
-                    (await PutObjectAsync(name, Array.Empty<byte>(), replaces: true, cancellation)).ServerSideEncryptionMethod?.Value
-                    == encryption.Value,
+                    (await PutObjectAsync(name, label: null, Array.Empty<byte>(), replaces: true, cancellation))
+                        .ServerSideEncryptionMethod
+                        ?.Value == encryption.Value,
                 cancellation
             );
 
+    private async Task<bool> WriteAsync(
+        string name,
+        string? label,
+        ReadOnlyMemory<byte> content,
+        bool replaces,
+        CancellationToken cancellation
+    )
+    {
+        await CheckEncryptionAsync(cancellation);
+        try
+        {
+            await PutObjectAsync(name, label, content, replaces, cancellation);
+            return true;
+        }
+        catch (AmazonS3Exception failure) when (!replaces && failure.StatusCode == HttpStatusCode.PreconditionFailed)
+        {
+            return false;
+        }
+    }
+
     private async Task<PutObjectResponse> PutObjectAsync(
         string name,
+        string? label,
         ReadOnlyMemory<byte> content,
         bool replaces,
         CancellationToken cancellation
@@ -177,7 +208,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         {
             try
             {
-                return await SendObjectAsync(name, content, replaces, cancellation);
+                return await SendAsync(s3 => s3.PutObjectAsync(PutRequest(name, label, content, replaces), cancellation), cancellation);
             }
             catch (AmazonS3Exception failure) when (failure.ErrorCode == "AccessDenied" && attempt < PutAttempts)
             {
@@ -186,32 +217,26 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         }
     }
 
-    private Task<PutObjectResponse> SendObjectAsync(
-        string name,
-        ReadOnlyMemory<byte> content,
-        bool replaces,
-        CancellationToken cancellation
-    ) =>
-        SendAsync(
-            s3 =>
-                s3.PutObjectAsync(
-                    new PutObjectRequest
-                    {
-                        BucketName = bucket,
-                        Key = name,
-                        InputStream = new ReadOnlyMemoryStream(content),
-                        MD5Digest = ChecksumOf(content),
-                        ContentType = "application/octet-stream",
-                        StorageClass = storageClass,
-                        ServerSideEncryptionMethod = encryption,
-                        ServerSideEncryptionKeyManagementServiceKeyId = settings.Text(StoreKeys.KmsKey),
-                        UseChunkEncoding = false,
-                        IfNoneMatch = replaces ? null : "*",
-                    },
-                    cancellation
-                ),
-            cancellation
-        );
+    private PutObjectRequest PutRequest(string name, string? label, ReadOnlyMemory<byte> content, bool replaces)
+    {
+        var request = new PutObjectRequest
+        {
+            BucketName = bucket,
+            Key = name,
+            InputStream = new ReadOnlyMemoryStream(content),
+            MD5Digest = ChecksumOf(content),
+            ContentType = "application/octet-stream",
+            StorageClass = storageClass,
+            CannedACL = acl,
+            ServerSideEncryptionMethod = encryption,
+            ServerSideEncryptionKeyManagementServiceKeyId = settings.Text(StoreKeys.KmsKey),
+            UseChunkEncoding = false,
+            IfNoneMatch = replaces ? null : "*",
+        };
+        if (label is not null)
+            request.Metadata[LabelName] = label;
+        return request;
+    }
 
     private StoreRefusal Explain(AmazonS3Exception answer, string said) =>
         (answer.ErrorCode, (int)answer.StatusCode) switch
@@ -257,7 +282,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         }
     }
 
-    private sealed class Parts(S3ObjectStore store, string name) : IUploadParts
+    private sealed class Parts(S3ObjectStore store, string name, string? label) : IUploadParts
     {
         private readonly List<PartETag> sent = [];
         private string? upload;
@@ -286,7 +311,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             sent.Add(new PartETag(sent.Count + 1, response.ETag));
         }
 
-        public Task CommitAsync(CancellationToken cancellation)
+        public async Task<bool> CommitAsync(bool replaces, CancellationToken cancellation)
         {
             var request = new CompleteMultipartUploadRequest
             {
@@ -294,8 +319,18 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                 Key = name,
                 UploadId = upload,
                 PartETags = sent,
+                IfNoneMatch = replaces ? null : "*",
             };
-            return store.SendAsync(s3 => s3.CompleteMultipartUploadAsync(request, cancellation), cancellation);
+            try
+            {
+                await store.SendAsync(s3 => s3.CompleteMultipartUploadAsync(request, cancellation), cancellation);
+                return true;
+            }
+            // This request can report its failure in the body of a 200, so the status does not tell.
+            catch (AmazonS3Exception failure) when (!replaces && failure.ErrorCode == "PreconditionFailed")
+            {
+                return false;
+            }
         }
 
         public Task DiscardAsync(CancellationToken cancellation) =>
@@ -310,9 +345,12 @@ internal sealed class S3ObjectStore : BoundedObjectStore
                 Key = name,
                 ContentType = "application/octet-stream",
                 StorageClass = store.storageClass,
+                CannedACL = store.acl,
                 ServerSideEncryptionMethod = store.encryption,
                 ServerSideEncryptionKeyManagementServiceKeyId = store.settings.Text(StoreKeys.KmsKey),
             };
+            if (label is not null)
+                request.Metadata[LabelName] = label;
             return (await store.SendAsync(s3 => s3.InitiateMultipartUploadAsync(request, cancellation), cancellation)).UploadId;
         }
     }

@@ -42,7 +42,11 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         CallAsync("write", key, limit => WriteAsync(NameOf(key), content, replaces: false, limit), cancellation);
 
     /// <inheritdoc/>
-    public IObjectUpload BeginUpload(string key) => new PartedUpload(this, key, PartBytes, CreateParts(NameOf(key)));
+    public IObjectUpload BeginUpload(string key)
+    {
+        string name = NameOf(key);
+        return BeginUpload(key, CreateParts(name), (content, replaces, limit) => WriteAsync(name, content, replaces, limit));
+    }
 
     /// <inheritdoc/>
     public Task<int> ReadAsync(string key, long position, Memory<byte> target, CancellationToken cancellation)
@@ -152,6 +156,10 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         isEncryptionConfirmed = true;
     }
 
+    /// <summary>Begins an upload with given requests.</summary>
+    protected IObjectUpload BeginUpload(string key, IUploadParts parts, WholeWrite put) =>
+        new PartedUpload(this, key, PartBytes, parts, put);
+
     /// <summary>Writes an object. Returns false if it exists and may not be replaced.</summary>
     protected abstract Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation);
 
@@ -191,7 +199,13 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
             cancellation
         );
 
-    private async Task<T> CallAsync<T>(string action, string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellation)
+    /// <summary>Makes the requests of one call within its time, and turns their failures into <see cref="ObjectStoreException"/>.</summary>
+    protected internal async Task<T> CallAsync<T>(
+        string action,
+        string subject,
+        Func<CancellationToken, Task<T>> call,
+        CancellationToken cancellation
+    )
     {
         cancellation.ThrowIfCancellationRequested();
         using var timeout = new CancellationTokenSource(callTime, scheduler.Time);
@@ -219,7 +233,8 @@ public abstract class BoundedObjectStore(string address, string prefix, TimeSpan
         }
     }
 
-    private string NameOf(string key)
+    /// <summary>Checks a key, and returns it after the prefix.</summary>
+    protected string NameOf(string key)
     {
         ObjectKeys.Check(key, address);
         return Prefix + key;

@@ -44,7 +44,7 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
         try
         {
             await file.AddAsync(content, cancellation);
-            return await file.PublishAsync(replaces, cancellation);
+            return await file.CommitAsync(replaces, cancellation);
         }
         catch
         {
@@ -203,10 +203,8 @@ public sealed class DirectoryObjectStore : BoundedObjectStore
             length += part.Length;
         }
 
-        public Task<bool> PublishAsync(bool replaces, CancellationToken cancellation) =>
+        public Task<bool> CommitAsync(bool replaces, CancellationToken cancellation) =>
             store.RunAsync(() => store.folder.Publish(temporary, name, replaces), cancellation);
-
-        public Task CommitAsync(CancellationToken cancellation) => PublishAsync(replaces: true, cancellation);
 
         public Task DiscardAsync(CancellationToken cancellation) => store.RunAsync(() => store.folder.Delete([temporary]), cancellation);
     }

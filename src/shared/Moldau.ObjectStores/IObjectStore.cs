@@ -48,6 +48,20 @@ public interface IObjectUpload : IAsyncDisposable
 
     /// <summary>Makes the object visible. A small one takes a single request in all.</summary>
     Task CompleteAsync(CancellationToken cancellation);
+
+    /// <summary>Makes the object visible unless its key is taken, with the rules of <see cref="IObjectStore.PutIfAbsentAsync"/>.</summary>
+    /// <returns>False if the key is taken.</returns>
+    Task<bool> CompleteIfAbsentAsync(CancellationToken cancellation);
+}
+
+/// <summary>Represents a store that can keep a short text beside an object, where readers of the object do not see it.</summary>
+public interface ILabelingStore : IObjectStore
+{
+    /// <summary>Begins to write an object with a label of ASCII characters.</summary>
+    IObjectUpload BeginUpload(string key, string label);
+
+    /// <summary>Returns the label of an object, or null if it has none. A missing object is a failure.</summary>
+    Task<string?> ReadLabelAsync(string key, CancellationToken cancellation);
 }
 
 /// <summary>Describes an object in a listing.</summary>

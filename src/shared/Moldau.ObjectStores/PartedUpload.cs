@@ -1,7 +1,7 @@
 namespace Moldau.ObjectStores;
 
 /// <summary>Collects the bytes of an upload into parts, and holds one part in memory. An object of one part is written by a put.</summary>
-internal sealed class PartedUpload(BoundedObjectStore store, string key, int partBytes, IUploadParts parts) : IObjectUpload
+internal sealed class PartedUpload(BoundedObjectStore store, string key, int partBytes, IUploadParts parts, WholeWrite put) : IObjectUpload
 {
     // A node that stops must not wait long for a dead store.
     private static readonly TimeSpan DiscardTime = TimeSpan.FromSeconds(5);
@@ -30,18 +30,9 @@ internal sealed class PartedUpload(BoundedObjectStore store, string key, int par
         isOpen = true;
     }
 
-    public async Task CompleteAsync(CancellationToken cancellation)
-    {
-        Enter();
-        if (!hasParts)
-        {
-            await store.PutAsync(key, buffer.AsMemory(0, length), cancellation);
-            return;
-        }
-        await SendPartAsync(cancellation);
-        await store.CallAsync("write", key, parts.CommitAsync, cancellation);
-        hasParts = false;
-    }
+    public Task CompleteAsync(CancellationToken cancellation) => CompleteAsync(replaces: true, cancellation);
+
+    public Task<bool> CompleteIfAbsentAsync(CancellationToken cancellation) => CompleteAsync(replaces: false, cancellation);
 
     public async ValueTask DisposeAsync()
     {
@@ -59,6 +50,17 @@ internal sealed class PartedUpload(BoundedObjectStore store, string key, int par
         {
             // It would hide the failure for which the upload is discarded. AbortUploadsAsync removes the parts later.
         }
+    }
+
+    private async Task<bool> CompleteAsync(bool replaces, CancellationToken cancellation)
+    {
+        Enter();
+        if (!hasParts)
+            return await store.CallAsync("write", key, limit => put(buffer.AsMemory(0, length), replaces, limit), cancellation);
+        await SendPartAsync(cancellation);
+        bool isWritten = await store.CallAsync("write", key, limit => parts.CommitAsync(replaces, limit), cancellation);
+        hasParts = !isWritten;
+        return isWritten;
     }
 
     private void Enter()

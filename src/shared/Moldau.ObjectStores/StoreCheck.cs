@@ -115,6 +115,7 @@ public static class StoreCheck
                 ("list", false, async () => Expect((await ListAsync()).Contains(Small), "does not list an object that was written")),
                 ("write only if absent", false, () => PutOnceAsync(store, Once, Expect, cancellation)),
                 ("write in parts", false, UploadAsync),
+                ("write in parts only if absent", false, UploadOnceAsync),
                 ("discard unfinished uploads", false, () => store.AbortUploadsAsync(Large, cancellation)),
                 ("delete", false, DeleteAsync),
             ];
@@ -139,6 +140,17 @@ public static class StoreCheck
             byte[] end = new byte[content.Length];
             await store.ReadAsync(Large, LargeBytes, end, cancellation);
             Expect(end.SequenceEqual(content), "returns other bytes than were written");
+        }
+
+        private async Task UploadOnceAsync()
+        {
+            await using IObjectUpload upload = store.BeginUpload(Small);
+            await upload.WriteAsync(new byte[LargeBytes], cancellation);
+            Expect(
+                !await upload.CompleteIfAbsentAsync(cancellation),
+                "ignores the condition of an upload in parts, and replaces the object. A sink could replace a file "
+                    + "by one with other records"
+            );
         }
 
         private async Task DeleteAsync()

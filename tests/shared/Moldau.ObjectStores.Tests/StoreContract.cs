@@ -154,6 +154,31 @@ public abstract class StoreContract : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_conditional_upload_creates_an_object_and_never_replaces_one(bool hasParts)
+    {
+        byte[] content = Bytes(hasParts ? LargeBytes / 2 + 1 : 7);
+        await PutAsync("taken", Bytes(5));
+        await RepeatAsync(async () =>
+        {
+            await Store.DeleteAsync(["free"], Token);
+            Assert.True(await UploadAsync("free"));
+            Assert.False(await UploadAsync("taken"));
+        });
+        Assert.True((await GetAsync("free"))!.SequenceEqual(content));
+        Assert.Equal(Bytes(5), await GetAsync("taken"));
+        Assert.Equal(["free", "taken"], await ListAsync(""));
+
+        async Task<bool> UploadAsync(string key)
+        {
+            await using IObjectUpload upload = Store.BeginUpload(key);
+            await WritePiecesAsync(upload, content);
+            return await upload.CompleteIfAbsentAsync(Token);
+        }
+    }
+
     [Fact]
     public async Task A_disposed_upload_leaves_the_earlier_object()
     {

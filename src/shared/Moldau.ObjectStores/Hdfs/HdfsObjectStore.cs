@@ -293,11 +293,11 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
             await stream.FlushAsync(cancellation);
         }
 
-        public async Task CommitAsync(CancellationToken cancellation)
+        public async Task<bool> CommitAsync(bool replaces, CancellationToken cancellation)
         {
             body.End();
             await request!.WaitAsync(cancellation);
-            await store.RenameAsync(temporary, name, replaces: true, cancellation);
+            return await store.RenameAsync(temporary, name, replaces, cancellation);
         }
 
         public async Task DiscardAsync(CancellationToken cancellation)

@@ -24,6 +24,7 @@ internal static class StoreKeys
         LegacyMd5 = "storage.s3.legacy.md5.plugin.enabled",
         Encryption = "storage.s3.server.side.encryption",
         KmsKey = "storage.s3.sse.kms.key.id",
+        CannedAcl = "storage.s3.acl.canned",
         CredentialsProvider = "storage.aws.credentials.provider.class",
         CredentialsFile = "storage.aws.credentials.file",
         AccessKey = "storage.aws.access.key.id",
@@ -69,6 +70,7 @@ internal static class StoreKeys
                 name is SseS3 or SseKms ? null : $"expected {SseS3} (SSE-S3) or {SseKms} (SSE-KMS)"
             ),
             [KmsKey] = (StoreKind.S3, Any),
+            [CannedAcl] = (StoreKind.S3, Name),
             [CredentialsProvider] = (StoreKind.S3, Name),
             [CredentialsFile] = (StoreKind.S3, Any),
             [AccessKey] = (StoreKind.S3, Any),

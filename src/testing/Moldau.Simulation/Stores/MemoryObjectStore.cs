@@ -150,14 +150,18 @@ public sealed class MemoryObjectStore(TimeProvider time, string address = "memor
             return default;
         }
 
-        public Task CompleteAsync(CancellationToken cancellation)
+        public Task CompleteAsync(CancellationToken cancellation) => CompleteAsync(replaces: true);
+
+        public Task<bool> CompleteIfAbsentAsync(CancellationToken cancellation) => CompleteAsync(replaces: false);
+
+        private Task<bool> CompleteAsync(bool replaces)
         {
             lock (store.gate)
             {
                 if (hasBegun && !store.uploads.Remove(this))
                     throw store.Failure(ObjectStoreFailure.Unavailable, "write", key, "the upload was discarded");
             }
-            return Task.FromResult(store.Put(key, [.. bytes], replaces: true));
+            return Task.FromResult(store.Put(key, [.. bytes], replaces));
         }
 
         public ValueTask DisposeAsync()

@@ -250,15 +250,24 @@ public sealed class SimulatedObjectStore(IScheduler scheduler, ulong seed = 0, I
             isOpen = true;
         }
 
-        public Task CompleteAsync(CancellationToken cancellation)
+        public Task CompleteAsync(CancellationToken cancellation) => SendLastAsync(() => inner.CompleteAsync(cancellation), cancellation);
+
+        public async Task<bool> CompleteIfAbsentAsync(CancellationToken cancellation)
         {
-            Enter();
-            var request = new StoreRequest(hasParts ? StoreRequestKind.Upload : StoreRequestKind.Put, key, 0, unsent);
-            return store.SendAsync(request, () => inner.CompleteAsync(cancellation), cancellation);
+            bool isWritten = false;
+            await SendLastAsync(async () => isWritten = await inner.CompleteIfAbsentAsync(cancellation), cancellation);
+            return isWritten;
         }
 
         // The parts stay in a store that is down.
         public ValueTask DisposeAsync() => hasParts && store.IsDown && store.Inner is MemoryObjectStore ? default : inner.DisposeAsync();
+
+        private Task SendLastAsync(Func<Task> complete, CancellationToken cancellation)
+        {
+            Enter();
+            var request = new StoreRequest(hasParts ? StoreRequestKind.Upload : StoreRequestKind.Put, key, 0, unsent);
+            return store.SendAsync(request, complete, cancellation);
+        }
 
         private void Enter()
         {

@@ -54,6 +54,9 @@ internal sealed class MeteredStore(IObjectStore inner, StoreMetrics metrics) : I
         public Task CompleteAsync(CancellationToken cancellation) =>
             metrics.MeasureAsync(Upload, () => inner.CompleteAsync(cancellation), 0);
 
+        public Task<bool> CompleteIfAbsentAsync(CancellationToken cancellation) =>
+            metrics.MeasureAsync(Upload, () => inner.CompleteIfAbsentAsync(cancellation), static _ => 0);
+
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
 }
