@@ -33,6 +33,7 @@ internal static class ConnectorCommand
             ConnectorStateCommands.Restart(),
             ConnectorStateCommands.Snapshot(),
             ConnectorMoveCommand.Create(),
+            ConnectorSkipCommand.Create(),
             ConnectAddress.Option,
             Session.JsonOption,
             Session.TimeoutOption,

@@ -646,6 +646,11 @@ internal static class RuleNames
     public const string ConnectorRetrying = "connector-retrying";
 
     /// <summary>
+    /// A sink on Moldau's worker has skipped bad records. It is critical if all records of a topic were skipped for a minute.
+    /// </summary>
+    public const string ConnectorSkipping = "connector-skipping";
+
+    /// <summary>
     /// The slot of a PostgreSQL source holds back 1 GiB of WAL, or its connector does not run. It is a notice for a stopped connector, whose
     /// slot another cluster may read.
     /// </summary>

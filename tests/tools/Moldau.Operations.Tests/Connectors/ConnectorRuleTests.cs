@@ -14,6 +14,17 @@ public sealed class ConnectorRuleTests
     [InlineData("JdbcSink", """{"id":0,"state":"RESTARTING"}""", "")]
     [InlineData("JdbcSink", """{"id":0,"state":"RESTARTING","trace":"Retrying: no table"}""", "Warning connector-retrying")]
     [InlineData("JdbcSink", """{"id":0,"state":"RUNNING","trace":"No commit yet since: no table"}""", "Warning connector-retrying")]
+    [InlineData("JdbcSink", """{"id":0,"state":"RUNNING","gauges":{"skipped_records":1}}""", "Warning connector-skipping")]
+    [InlineData(
+        "JdbcSink",
+        """{"id":0,"state":"RUNNING","trace":"all were skipped","gauges":{"skipped_records":9,"skipping_all_seconds":59}}""",
+        "Warning connector-skipping"
+    )]
+    [InlineData(
+        "JdbcSink",
+        """{"id":0,"state":"RUNNING","trace":"all were skipped","gauges":{"skipped_records":9,"skipping_all_seconds":60}}""",
+        "Critical connector-skipping"
+    )]
     [InlineData("JdbcSink", """{"id":0,"state":"RUNNING"},{"id":1,"state":"FAILED","trace":"x"}""", "Critical connector-failed")]
     [InlineData(DebeziumKeys.Class, """{"id":0,"state":"RUNNING","gauges":{"retained_wal_bytes":1000000}}""", "")]
     [InlineData(DebeziumKeys.Class, """{"id":0,"state":"RUNNING","gauges":{"retained_wal_bytes":2000000000}}""", "Warning connector-slot")]

@@ -20,6 +20,7 @@ internal static class ConnectorRules
                         OfSlot(connector, evidence),
                         OfTables(connector, evidence),
                         OfSchedules(connector, evidence),
+                        SinkRules.OfSkippedRecords(connector, evidence),
                     ]
             )
             .OfType<Finding>();
@@ -32,7 +33,9 @@ internal static class ConnectorRules
     private static JobStatus? Troubled(ConnectorStatus connector) =>
         connector.Worst.State == "FAILED"
             ? connector.Worst
-            : connector.Jobs.FirstOrDefault(static job => job is { State: "RESTARTING" or "RUNNING", Cause.Length: > 0 });
+            : connector.Jobs.FirstOrDefault(static job =>
+                job is { State: "RESTARTING" or "RUNNING", Cause.Length: > 0 } && !SinkRules.SkipsAll(job)
+            );
 
     private static Finding? OfTasks(ConnectorStatus connector, Evidence evidence) =>
         Troubled(connector) switch
