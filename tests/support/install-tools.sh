@@ -41,6 +41,7 @@ install_debian() {
   fi
   local missing=() name
   has javac || missing+=(openjdk-17-jdk-headless)
+  for name in libevent-2.1-7 libc-ares2; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done # for PgBouncer
   for name in curl zsh fish kcat chromium shellcheck; do has $name || missing+=("$name"); done
   /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
   /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 \
@@ -139,6 +140,7 @@ install_debian
 [ $only_debian = 0 ] || exit 0
 unpack_debian prometheus
 unpack_debian nginx
+unpack_debian pgbouncer
 install_minio
 install_kubernetes
 install_ruff

@@ -63,7 +63,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         11031,
         LogLevel.Warning,
-        "Records skipped since the last warning (errors.tolerance=all): {Times}, the last one in stage {Stage}. errors.log.enable=true logs each with its cause"
+        "Records skipped since the last warning: {Times}, the last one in stage {Stage}. errors.log.enable=true logs each with its cause"
     )]
     public static partial void RecordsSkipped(this ILogger logger, int times, string stage);
 

@@ -9,11 +9,20 @@ internal static partial class LogMessages
     public static partial void TableChanged(this ILogger logger, string statement);
 
     [LoggerMessage(
-        EventId = 11301,
+        EventId = 12300,
         Level = LogLevel.Warning,
-        Message = "Ended the database session of an earlier task, which still held {Partition}"
+        Message = "The offset of {Partition} was reset or has expired, so the task does not continue at the offset "
+            + "{Stored} that the database has"
     )]
-    public static partial void SessionFenced(this ILogger logger, TopicPartition partition);
+    public static partial void OffsetReset(this ILogger logger, TopicPartition partition, long stored);
+
+    [LoggerMessage(
+        EventId = 12310,
+        Level = LogLevel.Warning,
+        Message = "Cannot find out which offsets the files in {Folder} have. If offsets were reset, records may get "
+            + "into a second file: {Reason}"
+    )]
+    public static partial void FilesNotListed(this ILogger logger, string folder, string reason);
 
     [LoggerMessage(EventId = 11310, Level = LogLevel.Debug, Message = "Wrote {Key} (records: {Records})")]
     public static partial void FileWritten(this ILogger logger, string key, int records);
@@ -21,19 +30,8 @@ internal static partial class LogMessages
     [LoggerMessage(EventId = 11311, Level = LogLevel.Error, Message = "The work '{Work}' of the object store has failed")]
     public static partial void StoreFailed(this ILogger logger, string work, Exception failure);
 
-    [LoggerMessage(
-        EventId = 11309,
-        Level = LogLevel.Warning,
-        Message = "The column {Column} of {Table} is of the type {Type}, so PostgreSQL rounds the more exact values of the records. Change its type"
-    )]
-    public static partial void ColumnRounds(this ILogger logger, string column, string table, string type);
-
-    [LoggerMessage(
-        EventId = 11308,
-        Level = LogLevel.Warning,
-        Message = "The records for {Table} have no field {Field}, which fields.whitelist names"
-    )]
-    public static partial void FieldAbsent(this ILogger logger, string table, string field);
+    [LoggerMessage(EventId = 11308, Level = LogLevel.Warning, Message = "The records for {Table} have no field {Field}, which {Key} names")]
+    public static partial void FieldAbsent(this ILogger logger, string table, string field, string key);
 
     [LoggerMessage(
         EventId = 11320,
@@ -46,8 +44,7 @@ internal static partial class LogMessages
         EventId = 11321,
         Level = LogLevel.Warning,
         Message = "Elasticsearch has a later version of {Count} documents, the first from offset {Offset} of {Partition}, and keeps it. That is "
-            + "expected while records are repeated after a restart. If it goes on, the topic was created again or has gained partitions: "
-            + "use a new index, or write.method=upsert"
+            + "expected while records are repeated after a restart or a reset of the offsets"
     )]
     public static partial void VersionsOutdated(this ILogger logger, int count, long offset, TopicPartition partition);
 

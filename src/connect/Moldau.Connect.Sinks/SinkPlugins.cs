@@ -16,9 +16,12 @@ public static class SinkPlugins
     {
         if (stores.Any(static store => store.Kind == StoreKind.S3))
             plugins.AddConnector("io.confluent.connect.s3.S3SinkConnector", () => new S3SinkConnector(stores));
+        // The short name JdbcSinkConnector means the class that is registered first.
         return plugins
             .AddConnector("io.confluent.connect.jdbc.JdbcSinkConnector", static () => new JdbcSinkConnector())
+            .AddConnector("io.debezium.connector.jdbc.JdbcSinkConnector", static () => new DebeziumSinkConnector())
             .AddConnector("io.confluent.connect.hdfs.HdfsSinkConnector", static () => new HdfsSinkConnector())
+            .AddConnector("io.confluent.connect.hdfs3.Hdfs3SinkConnector", static () => new HdfsSinkConnector())
             .AddConnector("io.confluent.connect.elasticsearch.ElasticsearchSinkConnector", static () => new ElasticsearchSinkConnector())
             .AddConnector("org.apache.kafka.connect.file.FileStreamSinkConnector", static () => new FileStreamSinkConnector())
             .AddConnector("org.apache.kafka.connect.file.FileStreamSourceConnector", static () => new FileStreamSourceConnector());

@@ -61,15 +61,14 @@ public sealed class ConnectPlugins
         Add(new(className, PluginKind.Predicate, config, create));
 
     /// <summary>
-    /// Returns the plug-in of one of some kinds with a name, or null. As in Kafka, the package may be left out if only one class has that name,
-    /// and so may an ending such as <c>Connector</c> or <c>Converter</c>.
+    /// Returns the plug-in of one of some kinds with a name, or null. As in Kafka, the package may be left out, and so may an ending
+    /// such as <c>Connector</c> or <c>Converter</c>. Of several classes with such a short name, it means the one that was registered first.
     /// </summary>
     public Plugin? Find(PluginKind kinds, string name)
     {
         name = name.Trim();
         Plugin[] candidates = [.. plugins.Where(plugin => kinds.HasFlag(plugin.Kind))];
-        return Array.Find(candidates, plugin => plugin.ClassName == name)
-            ?? (Array.FindAll(candidates, plugin => plugin.HasAlias(name)) is [var only] ? only : null);
+        return Array.Find(candidates, plugin => plugin.ClassName == name) ?? Array.Find(candidates, plugin => plugin.HasAlias(name));
     }
 
     /// <summary>Returns why a name finds no plug-in of these kinds, with those that exist, or null if it finds one.</summary>

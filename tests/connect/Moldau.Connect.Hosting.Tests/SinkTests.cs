@@ -1,5 +1,9 @@
+using System.Collections.Concurrent;
 using System.Text;
+using System.Text.Json.Nodes;
 using Moldau.Client.Producing;
+using Moldau.Connect.Sinks;
+using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Testing;
 
@@ -173,6 +177,104 @@ public sealed class SinkTests
         await scene.SendAsync("PUT", "/connectors/k/resume");
 
         await Scene.UntilAsync(() => scene.Sink.Records.Count == 4);
+    }
+
+    [Fact]
+    public async Task A_mismatch_makes_the_task_wait_exactly_at_its_record_and_names_the_command_that_skips_it()
+    {
+        await using Scene scene = await StartAsync("a", "stray", "c");
+        scene.Sink.OnRecord = static record => _ = record.Value is "stray" ? throw new MismatchException(record, "no column") : 0;
+        await scene.PutAsync("k", Tolerant);
+
+        string trace = await scene.TraceAsync("k", "RESTARTING");
+
+        Assert.Matches("offset 1 of in-0 does not fit: no column.*moldau connector skip k in 0 1 --connect http", trace);
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":1}""");
+        Assert.Equal(["a"], scene.Sink.Values);
+        Assert.Empty(await scene.Kafka.ReadAllAsync("dead"));
+    }
+
+    [Fact]
+    public async Task A_note_reaches_the_next_task_and_a_reset_of_the_offsets_removes_it()
+    {
+        const string Body = """{"offsets":[{"partition":{"kafka_topic":"in","kafka_partition":0},"offset":{"kafka_offset":1}}]}""";
+        await using Scene scene = await StartAsync("a", "b");
+        ConcurrentQueue<SinkCommit?> found = [];
+        scene.Sink.OnOpen = (context, partition) =>
+        {
+            found.Enqueue(context.AssignmentOf(partition).Commit);
+            context.SetNote(partition, "x,y");
+        };
+        await scene.RunAsync("k", Scripted, "topics=in");
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":2}""");
+
+        await scene.StopAsync("k");
+        await scene.SendAsync("PUT", "/connectors/k/resume");
+        await Scene.UntilAsync(() => found.Count == 2);
+        await scene.StopAsync("k");
+        await scene.SendAsync("PATCH", "/connectors/k/offsets", Body);
+        await scene.SendAsync("PUT", "/connectors/k/resume");
+        await Scene.UntilAsync(() => found.Count == 3);
+
+        Assert.Equal([null, new(2, "x,y"), new(1, null)], found);
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_created_again_is_read_from_its_start_by_a_new_instance_of_the_task()
+    {
+        await using Scene scene = await StartAsync("a", "b");
+        ConcurrentQueue<Uuid> topics = [];
+        List<Uuid> ofRecords = [];
+        scene.Sink.OnOpen = (context, partition) => topics.Enqueue(context.AssignmentOf(partition).Topic.Id);
+        scene.Sink.OnRecord = _ => ofRecords.Add(topics.Last());
+        await scene.RunAsync("k", Scripted, "topics=in", "consumer.override.allow.auto.create.topics=false");
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":2}""");
+
+        await scene.Kafka.Client.Admin.Topics.DeleteAsync(["in"], Scene.Cancellation);
+        await scene.Kafka.CreateTopicAsync("in");
+        foreach (string value in (string[])["c", "d", "e"])
+            await scene.Kafka.ProduceAsync("in", null, value);
+
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":3}""");
+        Assert.Equal(["a", "b", "c", "d", "e"], scene.Sink.Values);
+        Assert.Equal([2, 3], ofRecords.CountBy(static id => id).Select(static each => each.Value));
+    }
+
+    [Fact]
+    public async Task A_partition_that_was_added_is_read_from_its_start_also_with_auto_offset_reset_latest()
+    {
+        await using Scene scene = await StartAsync("before the start");
+        await scene.RunAsync("k", Scripted, "topics=in", "consumer.override.auto.offset.reset=latest");
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":1}""");
+        await scene.Kafka.ProduceAsync("in", null, "a");
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":2}""");
+        await scene.StopAsync("k");
+
+        await scene.Kafka.Client.Admin.Topics.AddPartitionsAsync("in", 2, cancellation: Scene.Cancellation);
+        await scene.Kafka.ProduceAsync(new ProducerRecord("in", default, "b"u8.ToArray()) { Partition = 1 });
+        await scene.SendAsync("PUT", "/connectors/k/resume");
+
+        await Scene.UntilAsync(() => scene.Sink.Records.Count == 2);
+        Assert.Equal(["a", "b"], scene.Sink.Values);
+    }
+
+    [Fact]
+    public async Task Skipped_records_show_in_the_status_and_so_does_a_topic_of_which_all_are_skipped()
+    {
+        await using Scene scene = await StartAsync("bad", "bad");
+        scene.Sink.OnRecord = static record => _ = record.Value is "bad" ? throw new DataException("no good") : 0;
+        await scene.RunAsync("k", Tolerant);
+
+        await Scene.UntilAsync(async () => (await TaskAsync())["trace"] is not null);
+        JsonNode dropping = await TaskAsync();
+        await scene.Kafka.ProduceAsync("in", null, "good");
+        await Scene.UntilAsync(async () => (await TaskAsync())["trace"] is null);
+
+        Assert.Equal("all recent records of the topic in were skipped. One cause: no good", (string?)dropping["trace"]);
+        Assert.NotNull(dropping["gauges"]!["skipping_all_seconds"]);
+        Assert.Equal("""{"skipped_records":2}""", (await TaskAsync())["gauges"]!.ToJsonString());
+
+        async Task<JsonNode> TaskAsync() => (await scene.Worker.StatusAsync("k"))["tasks"]![0]!;
     }
 
     private static string Header(TestRecord record, string name) =>

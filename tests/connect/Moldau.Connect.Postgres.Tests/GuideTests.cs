@@ -186,13 +186,13 @@ public sealed partial class GuideTests : IAsyncDisposable
         ];
     }
 
-    // A crash may repeat changes in the files, but none may be missing.
+    // Each change is in the files once.
     private async Task<string[]> RowsAndChangesInHdfsAsync()
     {
         string statements = $"""
             {Blocks("sql")[1]}
             SELECT concat_ws('|', id, item, price, unix_millis(placed), note) FROM orders ORDER BY id;
-            SELECT count(DISTINCT __offset) FROM history WHERE year > 2000
+            SELECT count(*) FROM history WHERE year > 2000
             """;
         ProcessStartInfo spark = LakePeer.DescribeSpark("spark-sql", "-S", "-e", statements);
         return (await ChildProcess.RunAsync(spark, timeout: TimeSpan.FromMinutes(10))).Succeeded().Lines;

@@ -91,6 +91,18 @@ public sealed class ElasticsearchSinkTests : IDisposable
         Assert.Equal(2, sink.DeadLetters.Count);
     }
 
+    [Fact]
+    public async Task A_key_whose_schema_cannot_be_an_id_makes_the_task_wait_after_the_earlier_records()
+    {
+        await using SinkTaskDriver sink = await Sink("drop.invalid.message=true").Started();
+        SinkRecord unextracted = OrderAt(1, 2, "b") with { KeySchema = Order, Key = new Struct(Order, [2, null]) };
+
+        await Assert.ThrowsAsync<MismatchException>(() => sink.PutAsync([OrderAt(0, 1, "a"), unextracted]));
+
+        Assert.Equal(["1"], bulks);
+        Assert.Empty(sink.DeadLetters);
+    }
+
     private SinkTaskDriver Sink(params string[] settings) =>
         new(
             new ConnectPlugins().AddSinks(),

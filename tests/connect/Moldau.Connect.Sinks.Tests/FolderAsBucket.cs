@@ -20,7 +20,7 @@ internal sealed class FolderAsBucket : IStoreProvider, IDisposable
 
     public string PathOf(string key) => Path.Join(Root, key);
 
-    public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => StoreSettings.Parse(Root).Open(scheduler, []);
+    public IObjectStore Open(StoreSettings settings, IScheduler scheduler) => new DirectoryObjectStore(Root, scheduler, settings.Prefix);
 
     public IRequestSigner? CreateSigner(SigningOptions options, IScheduler scheduler) => null;
 

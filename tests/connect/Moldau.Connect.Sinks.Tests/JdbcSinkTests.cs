@@ -1,32 +1,7 @@
-using Microsoft.Extensions.Logging;
-using Moldau.Processes;
-using Npgsql;
-
 namespace Moldau.Connect.Sinks.Tests;
 
-public sealed class PostgresFixture : IAsyncLifetime
+public sealed class JdbcSinkTests(PostgresFixture postgres) : PostgresTests(postgres)
 {
-    public PostgresServer? Server { get; private set; }
-
-    public async ValueTask InitializeAsync() => Server = ForeignProgramFinder.Postgres.IsHere ? await PostgresServer.StartedAsync() : null;
-
-    public ValueTask DisposeAsync() => Server?.DisposeAsync() ?? default;
-}
-
-[Trait("category", "full")]
-public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>, IAsyncLifetime
-{
-    private readonly string database = "d" + Guid.NewGuid().ToString("N");
-    private readonly WarnedNames log = new();
-
-    public async ValueTask InitializeAsync()
-    {
-        Assert.SkipWhen(postgres.Server is null, ForeignProgramFinder.Postgres.Absence);
-        await Sql($"CREATE DATABASE {database}", "postgres");
-    }
-
-    public ValueTask DisposeAsync() => default;
-
     [Fact]
     public async Task Every_type_arrives_in_a_created_table()
     {
@@ -37,7 +12,7 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
         Assert.Equal(
             [
                 """{"id":1,"i8":-8,"i16":300,"i64":-9223372036854775808,"f32":1.5,"f64":1e-07,"flag":true,"text":"Grüße 😀 \"x\" \\","raw":"\\x00ff","amount":-12345678901234567890.25,"day":"2024-02-03","clock":"01:02:03.004","moment":"2024-02-03T04:05:06.789","words":["a,b",null,"NULL"],"counts":{"k": 7},"points":[{"x": 1, "tags": ["p", null]}, {"x": 2, "tags": []}],"status":"paid"}""",
-                """{"id":2,"i8":null,"i16":null,"i64":null,"f32":null,"f64":null,"flag":null,"text":null,"raw":null,"amount":null,"day":null,"clock":null,"moment":null,"words":null,"counts":null,"points":null,"status":"it's \\ new"}""",
+                """{"id":2,"i8":null,"i16":null,"i64":null,"f32":null,"f64":null,"flag":null,"text":null,"raw":null,"amount":null,"day":null,"clock":null,"moment":null,"words":null,"counts":null,"points":null,"status":null}""",
             ],
             await Sql("SELECT row_to_json(o)::text FROM orders o ORDER BY id")
         );
@@ -85,17 +60,6 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
     }
 
     [Fact]
-    public async Task Columns_that_round_and_listed_fields_that_are_absent_are_reported()
-    {
-        await Sql("CREATE TABLE orders (id int PRIMARY KEY, f32 real, f64 real, amount numeric(30,1), day date, moment date)");
-        await using SinkTaskDriver sink = await Sink("fields.whitelist=id,f32,f64,amount,day,moment,titel").Started();
-
-        await sink.PutAsync(FullAndEmpty);
-
-        Assert.Equal(["f64", "amount", "moment", "titel"], log.Names);
-    }
-
-    [Fact]
     public async Task A_value_that_is_too_large_for_an_index_is_a_bad_record()
     {
         await Sql("CREATE TABLE orders (id int PRIMARY KEY, item text UNIQUE)");
@@ -137,8 +101,6 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
     }
 
     [Theory]
-    [InlineData("SELECT 1", "does not exist")]
-    [InlineData("CREATE TABLE orders (id int PRIMARY KEY)", "lacks the columns \"item\"")]
     [InlineData("CREATE TABLE orders (id int, item text)", "no unique or exclusion constraint")]
     [InlineData("CREATE TABLE orders (id int PRIMARY KEY, item text) PARTITION BY RANGE (id)", "no partition")]
     [InlineData(
@@ -147,7 +109,7 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
     )]
     public async Task A_fault_of_the_database_makes_no_dead_letters(string setup, string cause)
     {
-        await Sql(setup.Replace("$DB", database, StringComparison.Ordinal));
+        await Sql(setup.Replace("$DB", Database, StringComparison.Ordinal));
         await using SinkTaskDriver sink = await Sink("errors.tolerance=all", "auto.create=false", "auto.evolve=false").Started();
 
         RetriableException failure = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync([OrderAt(0, 1, "a")]));
@@ -168,41 +130,6 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
     }
 
     [Fact]
-    public async Task A_zombie_cannot_write_after_the_new_owner_of_its_partition()
-    {
-        await using SinkTaskDriver zombie = await Sink().Started();
-        await using SinkTaskDriver owner = await Sink().Started();
-        await zombie.PutAsync([OrderAt(0, 1, "first")]);
-
-        await owner.PutAsync([OrderAt(1, 1, "second"), OrderAt(2, 1, "newest")]);
-
-        await Assert.ThrowsAsync<RetriableException>(() => zombie.PutAsync([OrderAt(1, 1, "second")]));
-        Assert.Equal(["(1,newest)"], await Rows());
-    }
-
-    [Fact]
-    public async Task An_orderly_rebalance_leaves_the_session_of_the_old_owner()
-    {
-        await using SinkTaskDriver old = await Sink().Started();
-        await using SinkTaskDriver owner = await Sink().Started();
-        await old.PutAsync([OrderAt(0, 1, "a")]);
-
-        await old.RevokeAsync(Orders);
-        await owner.PutAsync([OrderAt(1, 2, "b")]);
-        await old.PutAsync([
-            new SinkRecord(new("orders", 1), 0)
-            {
-                KeySchema = Schema.Int32,
-                Key = 3,
-                ValueSchema = Order,
-                Value = new Struct(Order, [3, "c"]),
-            },
-        ]);
-
-        Assert.Equal(["(1,a)", "(2,b)", "(3,c)"], await Rows());
-    }
-
-    [Fact]
     public async Task Names_and_defaults_from_records_stay_data()
     {
         const string Name = "x\"; DROP TABLE kept; -- @p $1";
@@ -212,7 +139,10 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
 
         await sink.PutAsync([Record(0, new Struct(schema, [1, "v"])) with { Topic = Name }]);
 
-        Assert.Equal(["kept", Name], await Sql("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' ORDER BY 1"));
+        Assert.Equal(
+            ["kept", "moldau_sink_offsets", Name],
+            await Sql("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' ORDER BY 1")
+        );
     }
 
     [Fact]
@@ -238,61 +168,5 @@ public sealed class JdbcSinkTests(PostgresFixture postgres) : IClassFixture<Post
         ]);
 
         Assert.Equal([$"(1,{Guid.Empty},ok,abc,\"1969-12-31 23:59:59.999999\",infinity,\"0001-01-01 BC\")"], await Rows());
-    }
-
-    private SinkTaskDriver Sink(params string[] settings) =>
-        new(
-            new ConnectPlugins().AddSinks(),
-            Config([
-                "connector.class=JdbcSink",
-                $"connection.url=jdbc:postgresql://127.0.0.1:{new NpgsqlConnectionStringBuilder(postgres.Server!.ConnectionTo(database)).Port}/{database}?sslmode=disable",
-                "connection.user=postgres",
-                "insert.mode=upsert",
-                "pk.mode=record_key",
-                "pk.fields=id",
-                "auto.create=true",
-                "auto.evolve=true",
-                .. settings,
-            ])
-        )
-        {
-            Logger = log,
-        };
-
-    private Task<List<string>> Rows(string table = "orders") => Sql($"SELECT t::text FROM {table} t ORDER BY 1");
-
-    private async Task<List<string>> Sql(string statement, string? other = null)
-    {
-        await using NpgsqlConnection connection = new(postgres.Server!.ConnectionTo(other ?? database) + ";Pooling=false");
-        await connection.OpenAsync();
-        await using NpgsqlCommand command = new(statement, connection);
-        await using NpgsqlDataReader reader = await command.ExecuteReaderAsync();
-        List<string> rows = [];
-        while (await reader.ReadAsync())
-            rows.Add($"{reader.GetValue(0)}");
-        return rows;
-    }
-
-    private sealed class WarnedNames : ILogger
-    {
-        public List<string> Names { get; } = [];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) =>
-            Names.AddRange(
-                from pair in (IEnumerable<KeyValuePair<string, object?>>)state!
-                where pair.Key is "Column" or "Field"
-                select $"{pair.Value}"
-            );
     }
 }

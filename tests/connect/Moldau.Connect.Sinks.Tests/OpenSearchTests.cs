@@ -110,6 +110,108 @@ public sealed class OpenSearchTests : IClassFixture<OpenSearchFixture>, IDisposa
         Assert.Empty(sink.DeadLetters);
     }
 
+    [Fact]
+    public async Task Keys_that_have_moved_to_another_partition_make_the_task_wait_until_it_writes_upserts()
+    {
+        await using SinkTaskDriver sink = await Sink().Started();
+        await sink.PutAsync([OrderAt(90, 1, "old")]);
+        await sink.CommitAsync();
+        sink.Topics["orders"] = new(new(1, 1), Partitions: 2);
+        SinkRecord[] moved = [OrderAt(5, 1, "new")];
+
+        // The running task notices by the conflict, a new one by the commit, and one whose offsets were reset by the index.
+        RetriableException running = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(moved));
+        await sink.StartAsync();
+        RetriableException restarted = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync([OrderAt(91, 2, "x")]));
+        sink.Commits.Clear();
+        await sink.StartAsync();
+        RetriableException reset = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync([OrderAt(91, 2, "x")]));
+        await using SinkTaskDriver advised = await Sink("write.method=upsert").Started();
+        await advised.PutAsync(moved);
+
+        Assert.All([running, restarted, reset], static wait =>
+            Assert.Matches("had 1 partitions and now has 2.*write.method=upsert", wait.Message)
+        );
+        Assert.Equal(["""{"id":1,"item":"new"}"""], await Documents());
+    }
+
+    [Theory]
+    [InlineData("key.ignore=false", "versions")]
+    [InlineData("key.ignore=true", "ids")]
+    public async Task A_topic_that_was_created_again_changes_no_document(string setting, string meaning)
+    {
+        await using SinkTaskDriver first = await Sink(setting).Started();
+        await first.PutAsync([OrderAt(0, 1, "old")]);
+        await using SinkTaskDriver second = await Sink(setting).Started();
+        second.Topics["orders"] = new(new(2, 2), Partitions: 1);
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => second.PutAsync([OrderAt(0, 1, "new")]));
+
+        Assert.Contains($"offsets are the {meaning}", wait.Message, StringComparison.Ordinal);
+        Assert.Equal(["""{"id":1,"item":"old"}"""], await Documents());
+    }
+
+    [Theory]
+    [InlineData("""{"fail":{"if":"ctx.item == 'bad'","message":"no"}}""")]
+    [InlineData("""{"convert":{"field":"item","type":"integer","target_field":"n"}},{"remove":{"field":"n"}}""")]
+    public async Task A_document_that_an_ingest_pipeline_refuses_is_malformed(string processors)
+    {
+        await PutAsync($"_ingest/pipeline/{index}", $$"""{"processors":[{{processors}}]}""");
+        await PutAsync(index, $$$"""{"settings":{"default_pipeline":"{{{index}}}"}}""");
+        await using SinkTaskDriver sink = await Sink("errors.tolerance=none", "behavior.on.malformed.documents=warn").Started();
+
+        await sink.PutAsync([OrderAt(0, 1, "bad"), OrderAt(1, 2, "7")]);
+
+        Assert.Equal(["""{"id":2,"item":"7"}"""], await Documents(), IsSameJson);
+        Assert.Equal(0, Assert.Single(sink.DeadLetters).Record.Offset);
+    }
+
+    [Fact]
+    public async Task A_missing_pipeline_makes_no_dead_letters()
+    {
+        await PutAsync(index, """{"settings":{"default_pipeline":"absent"}}""");
+        await using SinkTaskDriver sink = await Sink("max.retries=0").Started();
+
+        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync([OrderAt(0, 1, "a")]));
+
+        Assert.Empty(sink.DeadLetters);
+    }
+
+    [Theory]
+    [InlineData(5_000_000_000, "long")]
+    [InlineData("A-7", "text")]
+    public async Task A_field_that_outgrows_its_mapping_makes_the_task_wait(object id, string type)
+    {
+        Schema wider = Schema.Struct(("id", id is long ? Schema.Int64 : Schema.String), ("note", Schema.Int16));
+        await using SinkTaskDriver sink = await Sink("behavior.on.malformed.documents=ignore").Started();
+
+        MismatchException wait = await Assert.ThrowsAsync<MismatchException>(() =>
+            sink.PutAsync([OrderAt(0, 1, "a"), Record(1, new Struct(wider, [id, (short)1]), key: 2)])
+        );
+
+        Assert.Contains($"'id' needs the type {type}", wait.Message, StringComparison.Ordinal);
+        Assert.Equal(1, sink.Offsets[Orders]);
+        Assert.Empty(sink.DeadLetters);
+        JsonNode mapping = (await http.GetFromJsonAsync<JsonNode>($"{index}/_mapping"))![index]!["mappings"]!;
+        Assert.Equal("short", (string?)mapping["properties"]!["note"]!["type"]);
+    }
+
+    [Fact]
+    public async Task The_placeholder_of_an_unchanged_value_never_replaces_it()
+    {
+        await using SinkTaskDriver replacing = await Sink().Started();
+        await using SinkTaskDriver merging = await Sink("write.method=upsert").Started();
+        SinkRecord update = Record(1, new Struct(OrderWithPrice, [1, "__debezium_unavailable_value", 5L]));
+
+        await Assert.ThrowsAsync<MismatchException>(() => replacing.PutAsync([OrderAt(0, 1, "long"), update]));
+        await merging.PutAsync([update]);
+
+        Assert.Equal(["""{"id":1,"item":"long","price":5}"""], await Documents());
+    }
+
+    private async Task PutAsync(string path, string json) =>
+        (await http.PutAsJsonAsync(path, JsonNode.Parse(json))).EnsureSuccessStatusCode();
+
     private SinkTaskDriver Sink(params string[] settings) =>
         new(
             new ConnectPlugins().AddSinks(),

@@ -45,7 +45,7 @@ public sealed class RealStoreTests
         Assert.Equal(
             [
                 """[1, -8, 300, -9223372036854775808, 1.5, 1e-07, true, "Grüße 😀 \"x\" \\", "b'\\x00\\xff'", "-12345678901234567890.25", "2024-02-03", 3723004, "2024-02-03 04:05:06.789000+00:00", ["a,b", null, "NULL"], [["k", 7]], [{"x": 1, "tags": ["p", null]}, {"x": 2, "tags": []}], "paid"]""",
-                """[2, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, "it's \\ new"]""",
+                """[2, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null]""",
             ],
             (await ChildProcess.RunAsync(LakePeer.Python, ["-X", "utf8", "-c", Script, bucket.PathOf(bucket.Keys[0])])).Succeeded().Lines
         );
@@ -94,7 +94,7 @@ public sealed class RealStoreTests
         [
             """{"id":0,"partition":0}""",
             """{"id":1,"i8":-8,"i16":300,"i64":-9223372036854775808,"f32":1.5,"f64":1.0E-7,"flag":true,"text":"Grüße 😀 \"x\" \\","raw":"AP8=","amount":-12345678901234567890.25,"day":"2024-02-03","clock":3723004,"moment":"2024-02-03T04:05:06.789Z","words":["a,b",null,"NULL"],"counts":{"k":7},"points":[{"x":1,"tags":["p",null]},{"x":2,"tags":[]}],"status":"paid","partition":0}""",
-            """{"id":2,"status":"it's \\ new","partition":0}""",
+            """{"id":2,"partition":0}""",
         ];
         Assert.Equal([.. expected, .. expected], rows, IsSameJson);
 
@@ -148,7 +148,7 @@ public sealed class RealStoreTests
         return (await ChildProcess.RunAsync(spark, timeout: TimeSpan.FromMinutes(10))).Succeeded().Lines;
     }
 
-    private static string[] S3(StoreServer minio) =>
+    internal static string[] S3(StoreServer minio) =>
         [
             "connector.class=S3Sink",
             "s3.bucket.name=moldau",

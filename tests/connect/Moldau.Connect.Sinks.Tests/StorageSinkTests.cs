@@ -79,6 +79,7 @@ public sealed class StorageSinkTests : IDisposable
             {
                 await sink.StartAsync();
                 next = commits[^Math.Min(commits.Count, random.Next(1, 3))];
+                sink.Commits[Orders] = sink.Commits[Orders] with { Offset = next, Note = null };
             }
         }
 
@@ -231,7 +232,7 @@ public sealed class StorageSinkTests : IDisposable
         string[] expected =
         [
             """{"id":1,"i8":-8,"i16":300,"i64":-9223372036854775808,"f32":1.5,"f64":1e-7,"flag":true,"text":"Grüße 😀 \"x\" \\","raw":"AP8=","amount":-12345678901234567890.25,"day":19756,"clock":3723004,"moment":1706933106789,"words":["a,b",null,"NULL"],"counts":{"k":7},"points":[{"x":1,"tags":["p",null]},{"x":2,"tags":[]}],"status":"paid"}""",
-            """{"id":2,"i8":null,"i16":null,"i64":null,"f32":null,"f64":null,"flag":null,"text":null,"raw":null,"amount":null,"day":null,"clock":null,"moment":null,"words":null,"counts":null,"points":null,"status":"it's \\ new"}""",
+            """{"id":2,"i8":null,"i16":null,"i64":null,"f32":null,"f64":null,"flag":null,"text":null,"raw":null,"amount":null,"day":null,"clock":null,"moment":null,"words":null,"counts":null,"points":null,"status":null}""",
         ];
         Assert.Equal(expected, File.ReadAllLines(bucket.PathOf(Assert.Single(bucket.Keys))), IsSameJson);
     }
@@ -261,7 +262,7 @@ public sealed class StorageSinkTests : IDisposable
         Assert.Equal(new global::Avro.AvroDecimal(System.Numerics.BigInteger.Parse("-1234567890123456789025", null), 2), rows[0]["amount"]);
         Assert.Equal(new DateTime(2024, 2, 3, 4, 5, 6, 789), rows[0]["moment"]);
         Assert.Equal(new object?[] { "a,b", null, "NULL" }, rows[0]["words"]);
-        Assert.Equal((null, "it's \\ new"), (rows[1]["points"], rows[1]["status"]));
+        Assert.Equal((null, null), (rows[1]["points"], rows[1]["status"]));
     }
 
     [Theory]
@@ -286,6 +287,99 @@ public sealed class StorageSinkTests : IDisposable
             ["2,,5", "3,c,"],
             rows.Select(static row => $"{row["id"]},{row.GetValueOrDefault("item")},{row.GetValueOrDefault("price")}")
         );
+    }
+
+    [Theory]
+    [InlineData("no field 'Item'", ByItem, "partition.field.name=Item")]
+    [InlineData("no field 'at'", "partitioner.class=DailyPartitioner", "timestamp.extractor=RecordField", "timestamp.field=at")]
+    [InlineData("needs bytes", "format.class=ByteArrayFormat")]
+    public async Task A_configuration_that_fits_no_record_of_a_schema_skips_none(string cause, params string[] settings)
+    {
+        await using SinkTaskDriver sink = await Sink(["errors.tolerance=all", .. settings]).Started();
+
+        MismatchException wait = await Assert.ThrowsAsync<MismatchException>(() => sink.PutAsync([OrderAt(0, 1, "a")]));
+
+        Assert.Contains(cause, wait.Message, StringComparison.Ordinal);
+        Assert.Empty(sink.DeadLetters);
+    }
+
+    [Fact]
+    public async Task The_records_before_a_stray_one_are_written_so_that_it_alone_can_be_skipped()
+    {
+        await using SinkTaskDriver sink = await Sink("format.class=ParquetFormat").Started();
+        await sink.PutAsync([OrderAt(0, 1, "a")]);
+
+        await Assert.ThrowsAsync<MismatchException>(() => sink.PutAsync([OrderAt(1, 2, "b"), Record(2, null) with { Value = "text" }]));
+
+        Assert.Single(bucket.Keys);
+        Assert.Equal(2, sink.Offsets[Orders]);
+    }
+
+    [Fact]
+    public async Task Keys_headers_and_tombstones_get_files_of_their_own()
+    {
+        await using SinkTaskDriver sink = await Sink(
+                "flush.size=3",
+                "store.kafka.keys=true",
+                "keys.format.class=JsonFormat",
+                "store.kafka.headers=true",
+                "headers.format.class=JsonFormat",
+                "behavior.on.null.values=write"
+            )
+            .Started();
+
+        await sink.PutAsync([
+            Record(0, null, key: 9),
+            OrderAt(1, 1, "a") with
+            {
+                Headers = [new("n", Schema.Int32, 7)],
+            },
+            OrderAt(2, 2, "b"),
+        ]);
+
+        Assert.Equal(
+            [
+                """partition=0/orders+0+0000000001.headers.json [{"key":"n","value":"7"}] []""",
+                """partition=0/orders+0+0000000001.json {"id":1,"item":"a"} {"id":2,"item":"b"}""",
+                "partition=0/orders+0+0000000001.keys.json 1 2",
+                "tombstone/orders+0+0000000000.headers.json []",
+                "tombstone/orders+0+0000000000.keys.json 9",
+            ],
+            bucket.Keys.Select(key => string.Join(' ', [key["topics/orders/".Length..], .. File.ReadAllLines(bucket.PathOf(key))]))
+        );
+    }
+
+    [Fact]
+    public async Task Keys_and_headers_are_read_back_from_Avro_and_Parquet()
+    {
+        await using SinkTaskDriver sink = await Sink(
+                "flush.size=1",
+                "store.kafka.keys=true",
+                "keys.format.class=ParquetFormat",
+                "store.kafka.headers=true"
+            )
+            .Started();
+
+        await sink.PutAsync([OrderAt(0, 5, "a") with { Headers = [new("n", null, null)] }]);
+
+        using IFileReader<object[]> headers = DataFileReader<object[]>.OpenReader(bucket.PathOf(bucket.Keys[0]));
+        await using FileStream keys = File.OpenRead(bucket.PathOf(bucket.Keys[2]));
+        Assert.Equal("n", ((GenericRecord)Assert.Single(headers.Next()))["key"]);
+        Assert.Equal(5, (await Parquet.Serialization.ParquetSerializer.DeserializeUntypedAsync(keys)).Data[0]["key"]);
+    }
+
+    [Theory]
+    [InlineData("com.amazonaws.auth.EnvironmentVariableCredentialsProvider", true)]
+    [InlineData("com.amazonaws.auth.WebIdentityTokenCredentialsProvider", true)]
+    [InlineData("com.amazonaws.auth.EC2ContainerCredentialsProviderWrapper", true)]
+    [InlineData("com.amazonaws.auth.profile.ProfileCredentialsProvider", true)]
+    [InlineData("software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider", true)]
+    [InlineData("com.example.VaultProvider", false)]
+    public async Task The_standard_providers_of_credentials_are_accepted(string provider, bool isAccepted)
+    {
+        await using SinkTaskDriver sink = Sink($"s3.credentials.provider.class={provider}");
+
+        Assert.Equal(isAccepted, await sink.ValidateAsync() is []);
     }
 
     private SinkTaskDriver Sink(params string[] settings) =>

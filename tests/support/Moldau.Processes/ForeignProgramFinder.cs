@@ -98,6 +98,14 @@ public static class ForeignProgramFinder
             "run ./test.sh --long with micromamba on the path, which installs it in artifacts/postgres"
         );
 
+    /// <summary>Gets PgBouncer, unpacked like Prometheus.</summary>
+    public static ForeignProgram PgBouncer { get; } =
+        new(
+            "pgbouncer",
+            OnPath("pgbouncer") ?? Unpacked("pgbouncer", "sbin"),
+            "run ./test.sh --full as root on Debian, which unpacks it in artifacts/pgbouncer"
+        );
+
     /// <summary>Gets nginx, unpacked like Prometheus.</summary>
     public static ForeignProgram Nginx { get; } =
         new(

@@ -103,9 +103,9 @@ public sealed class OpenSearchServer : IAsyncDisposable
         (await ChildProcess.RunAsync("cp", ["-R", Path.Join(Home, "config"), _folder])).Succeeded();
         Directory.CreateDirectory(Path.Join(_folder, "plugins"));
         Directory.CreateDirectory(Path.Join(_folder, "modules"));
-        (
-            await ChildProcess.RunAsync("cp", ["-R", Path.Join(Home, "modules", "transport-netty4"), Path.Join(_folder, "modules")])
-        ).Succeeded();
+        // The processors of ingest pipelines need the script language.
+        foreach (string module in (string[])["transport-netty4", "ingest-common", "lang-painless"])
+            (await ChildProcess.RunAsync("cp", ["-R", Path.Join(Home, "modules", module), Path.Join(_folder, "modules")])).Succeeded();
         Directory.CreateSymbolicLink(Path.Join(_folder, "lib"), Path.Join(Home, "lib"));
         if (System.Environment.IsPrivilegedProcess)
             (await ChildProcess.RunAsync("chown", ["-R", User, _folder])).Succeeded();

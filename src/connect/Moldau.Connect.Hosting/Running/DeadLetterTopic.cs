@@ -44,7 +44,11 @@ internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
     public async ValueTask SendAsync(ConsumedRecord record, Stage stage, Exception fault)
     {
         if (producer is null)
+        {
+            Remember(record.Partition, record.Offset);
             return;
+        }
+
         job.Counters.DeadLetters++;
         RecordHeader[] context = values.GetBoolean(Prefix + "context.headers.enable") ? Context(record, stage, fault) : [];
         var letter = new ProducerRecord(topic, record.Key, record.Value)
@@ -76,8 +80,7 @@ internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
                 throw Refused(partition, offset, e);
             }
 
-            if (job.DeadLetters.Count < RememberedMax)
-                job.DeadLetters.Add((partition, offset));
+            Remember(partition, offset);
         }
 
         unflushed.Clear();
@@ -92,6 +95,12 @@ internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
 
     private static RecordHeader Header(string name, object? value) =>
         RecordHeader.FromText($"__connect.errors.{name}", Convert.ToString(value, CultureInfo.InvariantCulture));
+
+    private void Remember(TopicPartition partition, long offset)
+    {
+        if (job.DeadLetters.Count < RememberedMax)
+            job.DeadLetters.Add((partition, offset));
+    }
 
     private ConnectException Refused(TopicPartition partition, long offset, KafkaException refusal) =>
         new(

@@ -29,13 +29,23 @@ internal sealed class ErrorPolicy(JobRunner job)
     /// <exception cref="ConnectException">Errors are not tolerated.</exception>
     public void Tolerate(Stage stage, string record, Exception fault)
     {
-        job.Counters.Errors++;
-        job.Counters.LastErrorMs = job.Worker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (!IsTolerant)
-            throw new ConnectException(
-                $"{record} has failed in stage {stage.Name} ({stage.ClassName}), and errors.tolerance is none: {job.Context.Describe(fault)}",
-                fault
-            );
+        if (IsTolerant)
+        {
+            Skip(stage, record, fault);
+            return;
+        }
+
+        CountError();
+        throw new ConnectException(
+            $"{record} has failed in stage {stage.Name} ({stage.ClassName}), and errors.tolerance is none: {job.Context.Describe(fault)}",
+            fault
+        );
+    }
+
+    /// <summary>Counts and logs a record that is skipped, whatever <c>errors.tolerance</c> says.</summary>
+    public void Skip(Stage stage, string record, Exception fault)
+    {
+        CountError();
         job.Counters.Skipped++;
         if (values.GetBoolean("errors.log.enable"))
         {
@@ -51,5 +61,11 @@ internal sealed class ErrorPolicy(JobRunner job)
         {
             job.Context.RecordsSkipped(times, stage.Name);
         }
+    }
+
+    private void CountError()
+    {
+        job.Counters.Errors++;
+        job.Counters.LastErrorMs = job.Worker.Time.GetUtcNow().ToUnixTimeMilliseconds();
     }
 }

@@ -41,6 +41,7 @@ internal sealed class JobRunner
     {
         (this.herder, Id, Entry, Revision) = (herder, id, config.Find(id.Connector)!, config.Revision);
         Context = new JobContext(Worker, id);
+        Skips = new(Context);
         isPaused = Entry.Target == TargetState.Paused;
         status = new JobStatus(isRestart ? JobState.Restarting : JobState.Unassigned, Worker.Id, Version: Worker.PluginOf(Entry)?.Version);
     }
@@ -66,6 +67,9 @@ internal sealed class JobRunner
 
     /// <summary>Gets the records that are dead letters and not committed, which a later attempt reads again but must not repeat.</summary>
     public HashSet<(TopicPartition Partition, long Offset)> DeadLetters { get; } = [];
+
+    /// <summary>Gets the topics of which a sink has skipped all recent records.</summary>
+    public SkipStreaks Skips { get; }
 
     /// <summary>Gets or sets the cause of the last retry. A sink clears it when a commit has advanced.</summary>
     public string? LastCause { get; set; }

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Connect.Hosting.Configuration;
-using Moldau.Connect.Hosting.Storage;
 using Moldau.Connect.Java;
 using Moldau.Connect.Sinks;
 using Moldau.Protocol;
@@ -15,20 +14,27 @@ namespace Moldau.Connect.Hosting.Running;
 /// Runs one instance of a sink task: it reads, converts and puts records, and commits the offsets that the task calls durable. It holds no
 /// record across a poll, so that none is put after its partition has gone to another task.
 /// </summary>
-internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic deadLetters, SinkTask task, KafkaClient client)
-    : ISinkTaskContext,
-        IRebalanceListener
+internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
 {
     private static readonly TimeSpan PatternInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BacklogCommitInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly ErrorPolicy errors = new(job);
-    private readonly Consumer consumer = new(client, OptionsOf(job));
-    private readonly HashSet<TopicPartition> open = [];
-    private readonly Dictionary<TopicPartition, long> positions = [],
-        firstOffsets = [],
-        committed = [];
+    private readonly JobRunner job;
+    private readonly RecordCodec codec;
+    private readonly DeadLetterTopic deadLetters;
+    private readonly SinkTask task;
+    private readonly KafkaClient client;
+    private readonly ErrorPolicy errors;
+    private readonly Consumer consumer;
+    private readonly SinkPartitions open;
+
+    // The consumer's own patterns lack Java's syntax, such as the lookahead that leaves out a dead letter topic.
+    private readonly JavaRegex? pattern;
+    private readonly Dictionary<TopicPartition, long> positions = [];
+    private readonly Dictionary<TopicPartition, long> firstOffsets = [];
     private readonly ConcurrentDictionary<TopicPartition, long> seeks = [];
     private readonly List<SinkRecord> batch = [];
+    private readonly HashSet<(TopicPartition, long)> skipped = [];
     private IReadOnlyList<ConsumedRecord> polled = [];
     private Dictionary<(TopicPartition, long), ConsumedRecord>? originals;
     private HashSet<string> subscribed = [];
@@ -37,7 +43,26 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
     private long committedAt;
     private volatile bool isCommitRequested;
 
+    private SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic deadLetters, SinkTask task, KafkaClient client)
+    {
+        this.job = job;
+        this.codec = codec;
+        this.deadLetters = deadLetters;
+        this.task = task;
+        this.client = client;
+        errors = new(job);
+        string regex = job.Settings.Values.GetString("topics.regex");
+        pattern = regex.Length == 0 ? null : new JavaRegex(regex);
+        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector);
+        // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
+        consumer = new(client, pattern is null ? options : options with { AllowTopicCreation = false });
+        GroupId = options.GroupId!;
+        open = new(client, consumer, GroupId);
+    }
+
     public string ConnectorName => job.Context.ConnectorName;
+
+    public string GroupId { get; }
 
     public int TaskId => job.Context.TaskId;
 
@@ -46,6 +71,8 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
     public TimeProvider Time => job.Context.Time;
 
     private bool IsHeld => job.IsPaused || Time.GetElapsedTime(retry.Since) < retry.Length;
+
+    private Stage PutStage => new("TASK_PUT", job.Settings.Plugin.ClassName);
 
     /// <summary>Runs an instance until the job is stopped.</summary>
     public static async Task RunAsync(JobRunner job)
@@ -67,34 +94,68 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
 
     public void RequestCommit() => isCommitRequested = true;
 
+    public void SetNote(TopicPartition partition, string? note) => open.SetNote(partition, note);
+
+    public SinkAssignment AssignmentOf(TopicPartition partition) => open.AssignmentOf(partition);
+
+    public async ValueTask<SinkTopic> DescribeTopicAsync(string topic, CancellationToken cancellation) =>
+        await open.DescribeAsync(topic, cancellation);
+
     public void Seek(TopicPartition partition, long offset)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         seeks[partition] = offset;
     }
 
-    public ValueTask ReportAsync(SinkRecord record, DataException fault, CancellationToken cancellation)
+    public ValueTask ReportAsync(SinkRecord record, DataException fault, CancellationToken cancellation) =>
+        SkipAsync(OriginalOf(record, fault), PutStage, fault, isAllowed: false);
+
+    public ValueTask SkipAsync(SinkRecord record, DataException fault, CancellationToken cancellation) =>
+        SkipAsync(OriginalOf(record, fault), PutStage, fault, isAllowed: true);
+
+    public async ValueTask FlushDeadLettersAsync(CancellationToken cancellation)
     {
-        originals ??= polled.ToDictionary(static each => (each.Partition, each.Offset));
-        return originals.TryGetValue((record.Origin, record.Offset), out ConsumedRecord original)
-            ? SkipAsync(original, new Stage("TASK_PUT", job.Settings.Plugin.ClassName), fault)
-            : throw new ConnectException(
-                $"the task has reported offset {record.Offset} of {record.Origin}, which is not in its batch",
-                fault
-            );
+        Task flush = deadLetters.FlushAsync();
+        if (!flush.IsCompletedSuccessfully)
+            await job.WatchAsync(flush, "Kafka has not acknowledged the dead letters for 10 s");
+    }
+
+    public async ValueTask CommitAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellation)
+    {
+        await FlushDeadLettersAsync(cancellation);
+        ThrowIfRecreated();
+        try
+        {
+            await open.CommitAsync(offsets, cancellation);
+        }
+        catch (KafkaException e)
+        {
+            job.Counters.FailedCommits++;
+            throw new RetriableException($"the group {GroupId} has not taken the commit that precedes a write: {e.Message}", e);
+        }
+
+        // Code of the task must not run on the thread of a socket.
+        await Task.Yield();
     }
 
     public async ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
-        if (partitions.Where(open.Add).ToArray() is [_, ..] added)
+        TopicPartition[] added = [.. partitions.Where(partition => !open.Contains(partition))];
+        if (added.Length > 0)
+        {
+            await open.AddAsync(added, job.Abandoning);
+            await Task.Yield();
             await task.OpenAsync(added, job.Abandoning);
+        }
+
+        job.Skips.Retain(open.All);
         Steer();
     }
 
     public async ValueTask RevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
         if (partitions.Any(open.Contains))
-            await CommitAsync();
+            await CommitDurableAsync();
         await LostAsync(partitions, cancellation);
     }
 
@@ -104,7 +165,6 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
         foreach (TopicPartition partition in closed)
         {
             positions.Remove(partition);
-            committed.Remove(partition);
             firstOffsets.Remove(partition);
             seeks.TryRemove(partition, out _);
         }
@@ -113,12 +173,10 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             await task.CloseAsync(closed, job.Abandoning);
     }
 
-    // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
-    private static ConsumerOptions OptionsOf(JobRunner job)
-    {
-        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector);
-        return job.Settings.Values.GetString("topics.regex").Length > 0 ? options with { AllowTopicCreation = false } : options;
-    }
+    private static string Quoted(string word) =>
+        word.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
+            ? word
+            : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     // The task is disposed before the consumer leaves the group, so that its successor finds its locks and files released.
     private async Task RunTaskAsync()
@@ -130,18 +188,19 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             {
                 await task.StartAsync(job.Settings.ResolveTask(job.Entry.Tasks[job.Id.Task]), this, job.Stopping);
                 await LoopAsync();
-                await RevokedAsync([.. open], default);
+                await RevokedAsync([.. open.All], default);
             }
             catch (Exception e) when (JobRunner.MayPass(e) || e.InnerException is DataException)
             {
                 await deadLetters.FlushAsync().Quietly();
-                await CommitAsync().Quietly();
+                await CommitDurableAsync().Quietly();
                 throw;
             }
             finally
             {
                 open.Clear();
-                (job.Counters.Partitions, job.Counters.Active) = (0, 0);
+                job.Counters.Partitions = 0;
+                job.Counters.Active = 0;
             }
         }
     }
@@ -159,34 +218,53 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             polled = await consumer.PollAsync(interval < JobRunner.Tick ? interval : JobRunner.Tick, job.Abandoning);
             // Code of the task must not run on the thread of a socket.
             await Task.Yield();
+            ThrowIfRecreated();
             await PutAsync();
-            if (!isCommitRequested && !job.IsPaused && Time.GetElapsedTime(committedAt) < interval)
+            if (!IsCommitDue(interval))
                 continue;
             // All polled records are put, so the consumer's position also covers markers and compacted records.
             foreach (TopicPartition partition in positions.Keys.ToArray())
                 positions[partition] = consumer.Position(partition) ?? positions[partition];
-            await CommitAsync();
+            await CommitDurableAsync();
         }
+    }
+
+    // A commit after each poll would cost a task that is catching up a round trip for every 500 records.
+    private bool IsCommitDue(TimeSpan interval)
+    {
+        TimeSpan age = Time.GetElapsedTime(committedAt);
+        if (job.IsPaused || age >= interval)
+            return true;
+        return isCommitRequested
+            && (age >= BacklogCommitInterval || !open.All.Any(partition => consumer.Position(partition) < consumer.EndOffset(partition)));
+    }
+
+    // Offsets, notes and open files belong to the deleted topic, so a new instance of the task has to begin.
+    private void ThrowIfRecreated()
+    {
+        if (open.FindRecreated() is not { } topic)
+            return;
+        job.DeadLetters.RemoveWhere(sent => sent.Partition.Topic == topic);
+        throw new RetriableException($"the topic {topic} was deleted and created again");
     }
 
     private async Task SubscribeAsync()
     {
-        string pattern = job.Settings.Values.GetString("topics.regex");
-        if (listedAt is { } last && (pattern.Length == 0 || Time.GetElapsedTime(last) < PatternInterval))
+        if (listedAt is { } last && (pattern is null || Time.GetElapsedTime(last) < PatternInterval))
             return;
         listedAt = Time.GetTimestamp();
-        // The consumer's own patterns lack Java's syntax, such as the lookahead that leaves out a dead letter topic.
-        JavaRegex? regex = pattern.Length == 0 ? null : new JavaRegex(pattern);
-        HashSet<string> topics = regex is null
+        HashSet<string> topics = pattern is null
             ? [.. job.Settings.Values.GetList("topics")]
             :
             [
                 .. from topic in await client.Admin.Topics.ListAsync(job.Abandoning)
-                where !topic.IsInternal && regex.Matches(topic.Name)
+                where !topic.IsInternal && pattern.Matches(topic.Name)
                 select topic.Name,
             ];
-        if (topics.Count > 0 && !topics.SetEquals(subscribed))
-            consumer.Subscribe(subscribed = topics, this);
+        if (topics.Count == 0 || topics.SetEquals(subscribed))
+            return;
+        subscribed = topics;
+        consumer.Subscribe(topics, this);
     }
 
     // Applies the task's seeks, and pauses or resumes its partitions.
@@ -194,10 +272,14 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
     {
         bool isHeld = IsHeld;
         long lag = 0;
-        foreach (TopicPartition partition in open)
+        foreach (TopicPartition partition in open.All)
         {
             if (seeks.TryRemove(partition, out long offset))
-                consumer.Seek(partition, positions[partition] = offset);
+            {
+                positions[partition] = offset;
+                consumer.Seek(partition, offset);
+            }
+
             if (isHeld)
                 consumer.Pause(partition);
             else
@@ -205,28 +287,26 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             lag = Math.Max(lag, consumer.EndOffset(partition) - consumer.Position(partition) ?? 0);
         }
 
-        (job.Counters.Partitions, job.Counters.LagMax) = (open.Count, lag);
+        job.Counters.Partitions = open.All.Count;
+        job.Counters.LagMax = lag;
     }
 
     private async Task PutAsync()
     {
         originals = null;
+        skipped.Clear();
         (int count, RetriableException? outage) = await DecodeAsync();
-        if (!job.IsPaused || count > 0)
-            await task.PutAsync(batch, job.Abandoning);
-        for (int i = 0; i < count; i++)
+        try
         {
-            if (job.LastCause is not null)
-                firstOffsets.TryAdd(polled[i].Partition, polled[i].Offset);
-            if (i + 1 < count && polled[i + 1].Partition == polled[i].Partition)
-                continue;
-            positions[polled[i].Partition] = polled[i].Offset + 1;
-            job.Herder.Statuses.Track(job.Id, polled[i].Partition.Topic);
+            if (!job.IsPaused || count > 0)
+                await task.PutAsync(batch, job.Abandoning);
+        }
+        catch (MismatchException mismatch)
+        {
+            throw WaitAt(mismatch);
         }
 
-        job.Counters.Read += count;
-        job.Counters.Written += batch.Count;
-        job.Counters.Active += batch.Count;
+        Advance(count);
         job.ReportAlive(count > 0, FindWait());
         if (outage is not null)
         {
@@ -242,11 +322,58 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             Steer();
     }
 
-    // A task that buffers records takes them also while its destination is down.
-    private string? FindWait() =>
-        subscribed.Count == 0 ? "no topic matches topics.regex"
-        : firstOffsets.Count > 0 ? $"no offset has been committed since the last failure: {job.LastCause}"
-        : consumer.Stall;
+    // The commit then stands exactly at the record, which lets "moldau connector skip" pass that record and no other.
+    private RetriableException WaitAt(MismatchException mismatch)
+    {
+        ConsumedRecord stray = OriginalOf(mismatch.Record, mismatch);
+        int index = batch.FindIndex(record => record.Origin == stray.Partition && record.Offset == stray.Offset);
+        batch.RemoveRange(index, batch.Count - index);
+        Advance(polled.TakeWhile(record => record.Partition != stray.Partition || record.Offset != stray.Offset).Count());
+        positions[stray.Partition] = stray.Offset;
+        string place = string.Create(CultureInfo.InvariantCulture, $"{stray.Partition.Topic} {stray.Partition.Partition} {stray.Offset}");
+        return new(
+            $"the record at offset {stray.Offset} of {stray.Partition} does not fit: {mismatch.Message}. To skip only this record, run: "
+                + $"moldau connector skip {Quoted(ConnectorName)} {place} --connect {job.Worker.Url}",
+            mismatch
+        );
+    }
+
+    // Notes that the batch is put, and with it the first polled records.
+    private void Advance(int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            if (job.LastCause is not null)
+                firstOffsets.TryAdd(polled[i].Partition, polled[i].Offset);
+            if (i + 1 < count && polled[i + 1].Partition == polled[i].Partition)
+                continue;
+            positions[polled[i].Partition] = polled[i].Offset + 1;
+            job.Herder.Statuses.Track(job.Id, polled[i].Partition.Topic);
+        }
+
+        string? written = null;
+        foreach (SinkRecord record in batch)
+        {
+            if (record.Origin.Topic == written || skipped.Contains((record.Origin, record.Offset)))
+                continue;
+            written = record.Origin.Topic;
+            job.Skips.NoteWritten(written);
+        }
+
+        job.Counters.Read += count;
+        job.Counters.Written += batch.Count;
+        job.Counters.Active += batch.Count;
+    }
+
+    private string? FindWait()
+    {
+        if (job.Skips.Report() is { } skipping)
+            return skipping;
+        if (subscribed.Count == 0)
+            return "no topic matches topics.regex";
+        // A task that buffers records takes them also while its destination is down.
+        return firstOffsets.Count > 0 ? $"no offset has been committed since the last failure: {job.LastCause}" : consumer.Stall;
+    }
 
     // Returns how many of the polled records are in the batch, filtered out or skipped, and why the others are not.
     private async ValueTask<(int Count, RetriableException? Outage)> DecodeAsync()
@@ -264,55 +391,76 @@ internal sealed class SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic
             }
             catch (Exception e) when (ErrorPolicy.BlamesRecord(e))
             {
-                await SkipAsync(polled[i], codec.Stage, e);
+                await SkipAsync(polled[i], codec.Stage, e, isAllowed: false);
             }
         }
 
         return (polled.Count, null);
     }
 
-    private ValueTask SkipAsync(ConsumedRecord record, Stage stage, Exception fault)
+    private ConsumedRecord OriginalOf(SinkRecord record, Exception fault)
     {
-        if (job.DeadLetters.Contains((record.Partition, record.Offset)))
+        originals ??= polled.ToDictionary(static each => (each.Partition, each.Offset));
+        return originals.TryGetValue((record.Origin, record.Offset), out ConsumedRecord original)
+            ? original
+            : throw new ConnectException(
+                $"the task has reported offset {record.Offset} of {record.Origin}, which is not in its batch",
+                fault
+            );
+    }
+
+    private ValueTask SkipAsync(ConsumedRecord record, Stage stage, Exception fault, bool isAllowed)
+    {
+        if (!skipped.Add((record.Partition, record.Offset)) || job.DeadLetters.Contains((record.Partition, record.Offset)))
             return default;
-        errors.Tolerate(stage, $"the record at offset {record.Offset} of {record.Partition}", fault);
+        string place = $"the record at offset {record.Offset} of {record.Partition}";
+        if (isAllowed)
+            errors.Skip(stage, place, fault);
+        else
+            errors.Tolerate(stage, place, fault);
+        job.Skips.NoteSkipped(record.Partition.Topic, job.Context.Shorten(fault.Message));
+        SetGauge("skipped_records", job.Counters.Skipped);
         return deadLetters.SendAsync(record, stage, fault);
     }
 
-    private async Task CommitAsync()
+    private async Task CommitDurableAsync()
     {
-        (isCommitRequested, committedAt) = (false, Time.GetTimestamp());
-        if (positions.Count == 0)
+        isCommitRequested = false;
+        committedAt = Time.GetTimestamp();
+        if (positions.Count == 0 || open.FindRecreated() is not null)
             return;
         IReadOnlyDictionary<TopicPartition, long> durable = await task.PreCommitAsync(positions.ToDictionary(), job.Abandoning);
-        await job.WatchAsync(deadLetters.FlushAsync(), "Kafka has not acknowledged the dead letters for 10 s");
+        await FlushDeadLettersAsync(job.Abandoning);
         // An offset beyond the position would skip records that the task has never seen.
-        CommittedOffset[] offsets =
-        [
-            .. from each in durable
+        Dictionary<TopicPartition, long> offsets = new(
+            from each in durable
             where positions.ContainsKey(each.Key)
             let offset = Math.Min(each.Value, positions[each.Key])
-            where offset >= 0 && offset != committed.GetValueOrDefault(each.Key, -1)
-            select new CommittedOffset(each.Key, offset),
-        ];
+            where offset >= 0 && open.IsNew(each.Key, offset)
+            select KeyValuePair.Create(each.Key, offset)
+        );
         try
         {
-            await (offsets.Length > 0 ? consumer.CommitAsync(offsets, job.Abandoning) : Task.CompletedTask);
-            Array.ForEach(offsets, each => committed[each.Partition] = each.Offset);
-            job.DeadLetters.RemoveWhere(sent => sent.Offset < committed.GetValueOrDefault(sent.Partition));
-            if (firstOffsets.Any(first => committed.GetValueOrDefault(first.Key) > first.Value))
-            {
-                firstOffsets.Clear();
-                job.LastCause = null;
-            }
-
-            job.Counters.Commits++;
-            job.Counters.Active = positions.Sum(each => each.Value - committed.GetValueOrDefault(each.Key, each.Value));
+            await open.CommitAsync(offsets, job.Abandoning);
+            NoteCommit();
         }
         catch (KafkaException e)
         {
             job.Counters.FailedCommits++;
             job.Context.CommitFailed(e.Message);
         }
+    }
+
+    private void NoteCommit()
+    {
+        job.DeadLetters.RemoveWhere(sent => sent.Offset < open.CommittedOffset(sent.Partition));
+        if (firstOffsets.Any(first => open.CommittedOffset(first.Key) > first.Value))
+        {
+            firstOffsets.Clear();
+            job.LastCause = null;
+        }
+
+        job.Counters.Commits++;
+        job.Counters.Active = positions.Sum(each => each.Value - (open.CommittedOffset(each.Key) ?? each.Value));
     }
 }

@@ -10,52 +10,36 @@ namespace Moldau.Connect.Sinks.Elasticsearch;
 /// <param name="IsVersioned">Whether a conflict means that the index already has this record or a later one.</param>
 internal sealed record BulkAction(SinkRecord Record, string Index, byte[] Lines, bool IsVersioned);
 
-/// <summary>Translates records into the actions of bulk requests, and schemas into mappings.</summary>
-internal sealed class Documents(ConnectConfig config)
+/// <summary>Translates records into the actions of bulk requests.</summary>
+internal sealed class Documents(SearchSettings settings, Mappings mappings)
 {
-    private const int IdBytesMax = 512,
-        IndexLengthMax = 255;
+    private const int IdBytesMax = 512;
+    private const int IndexLengthMax = 255;
 
     private static readonly SearchValues<char> Forbidden = SearchValues.Create("\\/*?\"<>| ,#:");
 
     private readonly JsonOutput json = new();
-    private readonly bool isUpsert = config.GetString("write.method") == "upsert";
-    private readonly bool hasCompactMaps = config.GetBoolean("compact.map.entries");
-
-    /// <summary>Returns the name that Confluent's sink gives the index of a topic.</summary>
-    public static string IndexOf(string topic)
-    {
-        string index = topic.ToLowerInvariant()[..Math.Min(topic.Length, IndexLengthMax)];
-        index = index is ['-' or '_', ..] ? index[1..] : index;
-        return index is "." or ".." ? index.Replace(".", "dot", StringComparison.Ordinal)
-            : index is [] or ['-' or '_' or '+', ..] || index.AsSpan().ContainsAny(Forbidden)
-                ? throw new DataException($"the topic '{topic}' cannot name an index")
-            : index;
-    }
-
-    public bool IgnoresKey(SinkRecord record) =>
-        config.GetBoolean("key.ignore") || config.GetList("topic.key.ignore").Contains(record.Topic);
 
     /// <exception cref="DataException">The record cannot become a document.</exception>
+    /// <exception cref="MismatchException">No record like it can.</exception>
     public BulkAction ActionOf(SinkRecord record)
     {
+        const string NoDocument = "a document must be a struct or a map; for JSON, use JsonConverter instead of StringConverter";
         if (record.Value is not (null or Struct or IReadOnlyDictionary<object, object?>))
-            throw new DataException("a document must be a struct or a map; for JSON, use JsonConverter instead of StringConverter");
-        (string index, bool ignoresKey) = (IndexOf(record.Topic), IgnoresKey(record));
-        bool isVersioned = !isUpsert && !ignoresKey;
+            throw record.ValueSchema is null ? new DataException(NoDocument) : new MismatchException(record, NoDocument);
+        string index = IndexOf(record);
+        bool isVersioned = settings.IsVersioned(record.Topic);
         json.Clear();
         json.Raw(
-            record.Value is null ? """{"delete":{"""u8
-            : isUpsert ? """{"update":{"retry_on_conflict":5"""u8
-            : """{"index":{"""u8
+            (record.Value, settings.IsUpsert) switch
+            {
+                (null, _) => """{"delete":{"""u8,
+                (_, true) => """{"update":{"retry_on_conflict":5"""u8,
+                _ => """{"index":{"""u8,
+            }
         );
         Member("_index", index);
-        Member(
-            "_id",
-            ignoresKey
-                ? string.Create(CultureInfo.InvariantCulture, $"{record.Origin.Topic}+{record.Origin.Partition}+{record.Offset}")
-                : IdOf(record.Key)
-        );
+        Member("_id", IdOf(record));
         if (isVersioned)
         {
             Member("version", record.Offset);
@@ -64,30 +48,74 @@ internal sealed class Documents(ConnectConfig config)
         json.Raw("}}\n"u8);
         if (record.Value is not null)
         {
-            json.Raw(isUpsert ? """{"doc_as_upsert":true,"doc":"""u8 : ""u8);
-            Write(record.ValueSchema, record.Value);
-            json.Raw(isUpsert ? "}\n"u8 : "\n"u8);
+            json.Raw(settings.IsUpsert ? """{"doc_as_upsert":true,"doc":"""u8 : ""u8);
+            WriteDocument(record);
+            json.Raw(settings.IsUpsert ? "}\n"u8 : "\n"u8);
         }
         return new(record, index, json.Written.ToArray(), isVersioned);
     }
 
-    public byte[] MappingOf(Schema schema)
+    // The name that Confluent's sink gives the index of a topic.
+    private static string IndexOf(SinkRecord record)
     {
-        json.Clear();
-        Write(null, Mapping(schema));
-        return json.Written.ToArray();
+        string index = record.Topic.ToLowerInvariant()[..Math.Min(record.Topic.Length, IndexLengthMax)];
+        index = index is ['-' or '_', ..] ? index[1..] : index;
+        if (index is [] or ['-' or '_' or '+', ..] || index.AsSpan().ContainsAny(Forbidden))
+            throw new MismatchException(
+                record,
+                $"the topic '{record.Topic}' cannot name an index: rename it with the transformation RegexRouter"
+            );
+        return index is "." or ".." ? index.Replace(".", "dot", StringComparison.Ordinal) : index;
     }
 
-    private static string IdOf(object? key) =>
-        key is string or sbyte or short or int or long && JavaText.Of(key) is var id
-            ? (
-                Encoding.UTF8.GetByteCount(id) is > 0 and <= IdBytesMax
-                    ? id
-                    : throw new DataException($"the key cannot be an id, which has 1 to {IdBytesMax} bytes")
-            )
-            : throw new DataException(
+    private string IdOf(SinkRecord record)
+    {
+        if (settings.IgnoresKey(record.Topic))
+            return string.Create(CultureInfo.InvariantCulture, $"{record.Origin.Topic}+{record.Origin.Partition}+{record.Offset}");
+        if (record.Key is null)
+            throw new DataException("the record has no key to be its id: set key.ignore=true");
+        if (record.Key is not (string or sbyte or short or int or long))
+        {
+            throw new MismatchException(
+                record,
                 "the key must be a string or an integer: take one of its fields with the transformation ExtractField$Key, or set key.ignore=true"
             );
+        }
+        string id = JavaText.Of(record.Key);
+        return Encoding.UTF8.GetByteCount(id) is > 0 and <= IdBytesMax
+            ? id
+            : throw new DataException($"the key cannot be an id, which has 1 to {IdBytesMax} bytes");
+    }
+
+    private void WriteDocument(SinkRecord record)
+    {
+        if (record.Value is Struct content)
+            Enclose("{}", content.Schema.Fields, field => Column(record, field.Name, content.Values[field.Index], field.Schema));
+        else if (
+            record.Value is IReadOnlyDictionary<object, object?> map
+            && (record.ValueSchema is null || mappings.IsObject(record.ValueSchema))
+        )
+            Enclose("{}", map, entry => Column(record, JavaText.Of(entry.Key), entry.Value, record.ValueSchema?.ValueSchema));
+        else
+            Write(record.ValueSchema, record.Value);
+    }
+
+    // An upsert leaves out a value that has not changed. A document that is an event, with the id of its offset, replaces nothing.
+    private void Column(SinkRecord record, string name, object? value, Schema? schema)
+    {
+        if (!settings.Unavailable.Matches(value) || settings.IgnoresKey(record.Topic))
+        {
+            Member(name, value, schema);
+        }
+        else if (!settings.IsUpsert)
+        {
+            throw new MismatchException(
+                record,
+                $"its field '{name}' has a placeholder for an unchanged value, which would replace that value. "
+                    + $"Set write.method=upsert, which keeps it. {UnavailableValue.Remedy}"
+            );
+        }
+    }
 
     private void Member(string name, object? value, Schema? schema = null)
     {
@@ -112,11 +140,11 @@ internal sealed class Documents(ConnectConfig config)
             case IReadOnlyList<object?> elements:
                 Enclose("[]", elements, element => Element(() => Write(schema?.ValueSchema, element)));
                 break;
-            case IReadOnlyDictionary<object, object?> map when schema is null || IsObject(schema):
+            case IReadOnlyDictionary<object, object?> map when schema is null || mappings.IsObject(schema):
                 Enclose("{}", map, entry => Member(JavaText.Of(entry.Key), entry.Value, schema?.ValueSchema));
                 break;
             case IReadOnlyDictionary<object, object?> map:
-                Schema pair = EntryOf(schema);
+                Schema pair = Mappings.EntryOf(schema);
                 Write(null, map.Select(entry => new Struct(pair, [entry.Key, entry.Value])).ToArray());
                 break;
             case var plain:
@@ -138,44 +166,4 @@ internal sealed class Documents(ConnectConfig config)
             write(item);
         json.Raw(brackets[1]);
     }
-
-    private bool IsObject(Schema map) => hasCompactMaps && map.KeySchema!.Type == DataType.String;
-
-    private static Schema EntryOf(Schema map) => Schema.Struct(("key", map.KeySchema!), ("value", map.ValueSchema!));
-
-    private Dictionary<object, object?> Mapping(Schema schema) =>
-        schema switch
-        {
-            { Logical: LogicalType.Decimal } => Typed("double"),
-            { Logical: not LogicalType.None } => Typed("date"),
-            { Type: DataType.Array } => Mapping(schema.ValueSchema!),
-            { Type: DataType.Map } => IsObject(schema)
-                ? new() { ["properties"] = new Dictionary<object, object?>() }
-                : Mapping(EntryOf(schema)),
-            { Type: DataType.Struct } => new()
-            {
-                ["properties"] = schema.Fields.ToDictionary(static object (field) => field.Name, object? (field) => Mapping(field.Schema)),
-            },
-            { Type: DataType.String } => new()
-            {
-                ["type"] = "text",
-                ["fields"] = new Dictionary<object, object?>
-                {
-                    ["keyword"] = new Dictionary<object, object?> { ["type"] = "keyword", ["ignore_above"] = 256 },
-                },
-            },
-            _ => Typed(
-                schema.Type switch
-                {
-                    DataType.Int8 => "byte",
-                    DataType.Int16 => "short",
-                    DataType.Int32 => "integer",
-                    DataType.Int64 => "long",
-                    DataType.Bytes => "binary",
-                    _ => JsonValueWriter.TypeNames[(int)schema.Type],
-                }
-            ),
-        };
-
-    private static Dictionary<object, object?> Typed(string type) => new() { ["type"] = type };
 }

@@ -63,6 +63,7 @@ internal sealed class ElasticsearchSinkConnector : SinkConnector
             "false",
             "Whether a record that cannot become a document is skipped, also without errors.tolerance=all."
         )
+        .Include(UnavailableValue.Config)
         .Refuse("data.stream.type", "none", "Write to an index or an alias.")
         .Refuse("data.stream.dataset", null, "Write to an index or an alias.")
         .Refuse("external.resource.usage", "DISABLED", "Name the index or alias with the transformation RegexRouter.")
@@ -93,6 +94,7 @@ internal sealed class ElasticsearchSinkConnector : SinkConnector
     ) =>
         SinkChecks.Collect(() =>
         {
+            _ = new SearchSettings(config);
             if (
                 config.GetString("elastic.security.protocol") == "SSL"
                 && config.GetList("connection.url").Any(static url => new Uri(url).Scheme != "https")

@@ -18,6 +18,13 @@ internal readonly record struct SearchAnswer(int Status, JsonElement Body)
 
     public string Error => $"{Status} {ErrorType} {ErrorMember("reason")}".TrimEnd() is var text && text.Length > 500 ? text[..500] : text;
 
+    /// <summary>Returns the answer in an item of a bulk request's answer, whose one member is named after its action.</summary>
+    public static SearchAnswer OfItem(JsonElement item)
+    {
+        JsonElement result = item.EnumerateObject().First().Value;
+        return new(result.GetProperty("status").GetInt32(), result);
+    }
+
     public JsonElement Member(string name) =>
         Body.ValueKind == JsonValueKind.Object && Body.TryGetProperty(name, out JsonElement member) ? member : default;
 
@@ -37,10 +44,8 @@ internal sealed class SearchClient : IDisposable
 
     public SearchClient(ConnectConfig config, IConnectorContext context)
     {
-        (nodes, compresses) = (
-            [.. config.GetList("connection.url").Select(static url => url.TrimEnd('/'))],
-            config.GetBoolean("connection.compression")
-        );
+        nodes = [.. config.GetList("connection.url").Select(static url => url.TrimEnd('/'))];
+        compresses = config.GetBoolean("connection.compression");
         SocketsHttpHandler handler = new()
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(config.GetInt("connection.timeout.ms")),

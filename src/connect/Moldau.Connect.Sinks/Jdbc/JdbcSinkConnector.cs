@@ -1,26 +1,32 @@
 namespace Moldau.Connect.Sinks.Jdbc;
 
-/// <summary>Writes records as rows of PostgreSQL. It reads the configuration of Confluent's JDBC sink.</summary>
-internal sealed class JdbcSinkConnector : SinkConnector
+/// <summary>Reads the configuration of Confluent's JDBC sink.</summary>
+internal sealed class JdbcSinkConnector : PostgresSinkConnector
 {
+    private static readonly JdbcKeyNames Names = new(
+        "pk.mode",
+        "pk.fields",
+        "table.name.format",
+        "fields.whitelist",
+        Creating: "auto.create=true",
+        Evolving: "auto.evolve=true"
+    );
+
     private static readonly ConfigDef Keys = new ConfigDef()
-        .Require("connection.url", ConfigType.Password, "The address, as jdbc:postgresql://HOST:PORT/DATABASE. It may contain a password.")
+        .Include(JdbcSettings.SharedKeys)
         .Define("connection.user", ConfigType.String, null, "The user.")
-        .Define("connection.password", ConfigType.Password, null, "The password.")
-        .Choose("insert.mode", "insert", ["insert", "upsert", "update"], "The statement that writes a record.")
         .Define("delete.enabled", ConfigType.Boolean, "false", "Whether a tombstone deletes its row. It needs pk.mode=record_key.")
         .Define("table.name.format", ConfigType.String, "${topic}", "The table, or schema.table. ${topic} stands for the topic.")
         .Choose("pk.mode", "none", ["none", "kafka", "record_key", "record_value"], "Where the primary key comes from.")
         .Define("pk.fields", ConfigType.List, "", "The fields of the primary key. Without any, it has all that pk.mode offers.")
         .Define("fields.whitelist", ConfigType.List, "", "The fields of the value to write. Without any, all are written.")
         .Define("auto.create", ConfigType.Boolean, "false", "Whether a missing table is created.")
-        .Define("auto.evolve", ConfigType.Boolean, "false", "Whether missing columns are added.")
+        .Define("auto.evolve", ConfigType.Boolean, "false", "Whether columns are added, numbers widened, and NOT NULL dropped as needed.")
         .Choose("quote.sql.identifiers", "always", ["always", "never"], "With never, the names of tables and columns are in lower case.")
-        .Define("replace.null.with.default", ConfigType.Boolean, "true", "Whether a null becomes the default of its field.")
         .Define("batch.size", ConfigType.Int, "3000", "The most records in one transaction.", ConfigDef.Between(0))
         .Choose("dialect.name", "", ["", "PostgreSqlDatabaseDialect"], "The dialect, of which there is one.")
-        .Refuse("db.timezone", "UTC", "Times are written in UTC. Use columns of the type timestamptz.")
-        .Refuse("date.timezone", "DB_TIMEZONE", "Dates are written in UTC.")
+        .Define("db.timezone", ConfigType.String, "UTC", "The time zone of columns of the type timestamp.")
+        .Ignore("A date has no time zone, and is written as it is.", "date.timezone")
         .Refuse("timestamp.fields.list", null, "Use the transformation TimestampConverter.")
         .Ignore(SinkChecks.Retries, "max.retries", "retry.backoff.ms", "connection.attempts", "connection.backoff.ms")
         .Ignore("Tables, partitioned tables and views are all found.", "table.types")
@@ -28,22 +34,19 @@ internal sealed class JdbcSinkConnector : SinkConnector
 
     public override ConfigDef Config => Keys;
 
-    public override SinkTask CreateTask() => new JdbcSinkTask();
-
-    public override ValueTask<IReadOnlyList<ConfigProblem>> ValidateAsync(
-        ConnectConfig config,
-        IConnectorContext context,
-        CancellationToken cancellation
-    ) =>
-        SinkChecks.Collect(() =>
+    public override JdbcSettings SettingsOf(ConnectConfig config) =>
+        new(config)
         {
-            JdbcUrl url = new(config, context);
-            _ = new RowMapping(config);
-            SinkChecks.RequireSchemas(config, "The JDBC sink");
-            return url.IgnoredParameters.Select(static name => new ConfigProblem(
-                "connection.url",
-                $"its parameter '{name}' has no effect",
-                IsWarning: true
-            ));
-        });
+            Keys = Names,
+            User = config.GetStringOrNull("connection.user"),
+            KeyMode = Settings.Choice<KeyMode>(config, "pk.mode"),
+            KeyFields = config.GetList("pk.fields"),
+            Deletes = config.GetBoolean("delete.enabled") ? DeleteMode.Delete : DeleteMode.BadRecord,
+            Table = new(config.GetString("table.name.format"), isDebezium: false),
+            Fields = new(config.GetList("fields.whitelist"), [], HasTopics: false),
+            CreatesTables = config.GetBoolean("auto.create"),
+            EvolvesTables = config.GetBoolean("auto.evolve"),
+            LowersNames = config.GetString("quote.sql.identifiers") == "never",
+            Zone = Settings.Zone(config, "db.timezone"),
+        };
 }

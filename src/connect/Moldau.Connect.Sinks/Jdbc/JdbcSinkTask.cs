@@ -1,86 +1,86 @@
-using System.IO.Hashing;
 using System.Net.Sockets;
-using System.Text;
 using Moldau.Protocol;
 using Npgsql;
 
 namespace Moldau.Connect.Sinks.Jdbc;
 
-/// <summary>Writes each batch in one transaction, in the order of its records. They are durable when <see cref="PutAsync"/> returns.</summary>
+/// <summary>
+/// Writes records in their order, in transactions that also store their offsets. They are durable when <see cref="PutAsync"/> returns.
+/// </summary>
 /// <remarks>
-/// The session holds an advisory lock for each of its partitions. A new owner ends the session that still has the lock, so a task that was
-/// paused through a rebalance cannot write old values over new ones. The task never reconnects: a lost session ends it.
+/// The task never reconnects: after a lost session, only the stored offsets say whether its last transaction was committed.
 /// </remarks>
-internal sealed class JdbcSinkTask : SinkTask
+internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
 {
-    private const int CachedStatementsMax = 1000;
-    private const string SequenceExhausted = "2200H";
+    private const int CachedLayoutsMax = 1000;
 
-    // A database that acknowledges before its flush could lose rows whose offsets are committed.
-    private const string Durability =
-        "SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'";
-
-    private const string Fencing = """
-        SELECT pg_terminate_backend(pid) FROM pg_locks
-        WHERE locktype = 'advisory' AND granted AND objsubid = 1 AND (classid::int8 << 32 | objid::int8) = $1 AND pid <> pg_backend_pid()
-          AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
-        """;
-
-    private readonly Dictionary<RowShape, RowStatement> statements = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<RowShape, RowLayout> layouts = new(ReferenceEqualityComparer.Instance);
     private ISinkTaskContext context = null!;
+    private JdbcSettings settings = null!;
     private RowMapping mapping = null!;
     private TableCatalog catalog = null!;
+    private TableChanges changes = null!;
+    private RowWriter writer = null!;
+    private OffsetTable? offsets;
     private NpgsqlDataSource? source;
     private NpgsqlConnection? connection;
-    private string mode = "";
-    private int batchSize;
 
     public override async ValueTask StartAsync(ConnectConfig config, ISinkTaskContext context, CancellationToken cancellation)
     {
-        (this.context, mapping) = (context, new(config));
-        (mode, batchSize) = (config.GetString("insert.mode"), Math.Max(1, config.GetInt("batch.size")));
-        source = new NpgsqlSlimDataSourceBuilder(new JdbcUrl(config, context).Settings.ConnectionString)
+        this.context = context;
+        settings = connector.SettingsOf(config);
+        settings.Check();
+        source = new NpgsqlSlimDataSourceBuilder(new JdbcUrl(settings, context).Settings.ConnectionString)
             .EnableTransportSecurity()
             .EnableArrays()
             .Build();
-        await GuardAsync(async () =>
-        {
-            connection = await source.OpenConnectionAsync(cancellation);
-            catalog = new(connection, config, context.Logger);
-            await using NpgsqlCommand command = new(Durability, connection);
-            await command.ExecuteNonQueryAsync(cancellation);
-        });
+        connection = source.CreateConnection();
+        await GuardAsync(() => connection.OpenAsync(cancellation));
+        mapping = new(settings, connection.Database, context.Logger);
+        catalog = new(connection, context.Logger);
+        changes = new(settings);
+        offsets = settings.Guarantee == DeliveryGuarantee.ExactlyOnce ? new(connection, settings, context) : null;
+        writer = new(connection, catalog, changes, offsets, context);
     }
 
-    public override ValueTask OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) =>
-        GuardAsync(async () =>
-        {
-            foreach (TopicPartition partition in partitions)
-            {
-                if (await LockAsync("SELECT pg_try_advisory_lock($1)", partition, cancellation) is true)
-                    continue;
-                await LockAsync(Fencing, partition, cancellation);
-                await LockAsync("SELECT 1 FROM pg_advisory_lock($1)", partition, cancellation);
-                context.Logger.SessionFenced(partition);
-            }
-        });
+    public override ValueTask OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        if (offsets is not null)
+            return GuardAsync(() => offsets.OpenAsync(partitions, cancellation));
+        // The stored offsets fall behind from here on, and must not count again later.
+        foreach (TopicPartition partition in partitions)
+            context.SetNote(partition, null);
+        return default;
+    }
 
-    public override ValueTask CloseAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) =>
-        GuardAsync(async () =>
-        {
-            foreach (TopicPartition partition in partitions)
-                await LockAsync("SELECT pg_advisory_unlock($1)", partition, cancellation);
-        });
+    public override ValueTask CloseAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        foreach (TopicPartition partition in partitions)
+            offsets?.Close(partition);
+        return default;
+    }
 
     public override ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation) =>
         GuardAsync(async () =>
         {
-            foreach (SinkRecord[] batch in records.Chunk(batchSize))
-                await WriteAsync(await RowsOfAsync(batch, cancellation), cancellation);
-            // Rows that are written again after a crash can violate a constraint, so there should be few.
+            SinkRecord[] unwritten = [.. records.Where(record => offsets?.IsWritten(record) != true)];
+            int next = 0;
+            while (next < unwritten.Length)
+                next = await WriteBatchAsync(unwritten, next, cancellation);
             if (records.Count > 0)
                 context.RequestCommit();
         });
+
+    public override async ValueTask<IReadOnlyDictionary<TopicPartition, long>> PreCommitAsync(
+        IReadOnlyDictionary<TopicPartition, long> offsets,
+        CancellationToken cancellation
+    )
+    {
+        IReadOnlyDictionary<TopicPartition, long> durable = offsets;
+        if (this.offsets is { } stored)
+            await GuardAsync(async () => durable = await stored.AdvanceAsync(offsets, cancellation));
+        return durable;
+    }
 
     public override async ValueTask DisposeAsync()
     {
@@ -89,98 +89,87 @@ internal sealed class JdbcSinkTask : SinkTask
         await base.DisposeAsync();
     }
 
-    private async Task<Row[]> RowsOfAsync(SinkRecord[] records, CancellationToken cancellation)
+    // Writes records up to the size of a batch, or up to the first that needs a change of its table. Returns where to go on.
+    private async Task<int> WriteBatchAsync(SinkRecord[] records, int start, CancellationToken cancellation)
     {
-        List<Row> rows = new(records.Length);
-        foreach (SinkRecord record in records)
-        {
-            try
-            {
-                RowShape shape = mapping.ShapeOf(record);
-                if ((statements.GetValueOrDefault(shape) ?? await PrepareAsync(shape, cancellation)) is { } statement)
-                    rows.Add(statement.RowOf(record));
-            }
-            catch (DataException fault)
-            {
-                await context.ReportAsync(record, fault, cancellation);
-            }
-        }
-        return [.. rows];
-    }
-
-    // Returns null for a deletion from a table that a later record will create.
-    private async Task<RowStatement?> PrepareAsync(RowShape shape, CancellationToken cancellation)
-    {
-        if (shape.IsDeletion && catalog.CreatesTables && !await catalog.ExistsAsync(shape, cancellation))
-            return null;
-        if (statements.Count >= CachedStatementsMax)
-            statements.Clear();
-        return statements[shape] = new(catalog.NameOf(shape), shape, await catalog.ColumnsAsync(shape, cancellation), mode);
-    }
-
-    // PostgreSQL does not say which row has failed, so the batch is halved until one is left.
-    private async Task WriteAsync(ReadOnlyMemory<Row> rows, CancellationToken cancellation)
-    {
-        if (rows.IsEmpty)
-            return;
+        List<Row> rows = new(Math.Min(records.Length - start, settings.BatchSize));
+        Unwritten? end = null;
+        int next = start;
         try
         {
-            // The commands of a batch share one transaction.
-            await using NpgsqlBatch batch = BatchOf(rows.Span);
-            await batch.ExecuteNonQueryAsync(cancellation);
+            while (end is null && next < records.Length && rows.Count < settings.BatchSize)
+            {
+                end = await AddRowAsync(rows, records[next], next, cancellation);
+                next++;
+            }
         }
-        catch (PostgresException failure) when (IsFaultOfRow(failure) && rows.Length > 1)
+        catch (MismatchException) when (rows.Count > 0)
         {
-            await WriteAsync(rows[..(rows.Length / 2)], cancellation);
-            await WriteAsync(rows[(rows.Length / 2)..], cancellation);
+            // The rows before the record are written first. It then begins the next batch.
+            end = new(next, null);
         }
-        catch (PostgresException failure) when (IsFaultOfRow(failure))
+        end = await writer.WriteAsync(rows.ToArray(), cancellation) ?? end;
+        if (end is { Misfit: { } misfit, Index: var index })
+            await FollowAsync(records[index], misfit, cancellation);
+        return end?.Index ?? next;
+    }
+
+    private async ValueTask<Unwritten?> AddRowAsync(List<Row> rows, SinkRecord record, int index, CancellationToken cancellation)
+    {
+        try
         {
-            await context.ReportAsync(
-                rows.Span[0].Record,
-                new($"PostgreSQL refuses the row ({failure.SqlState}): {failure.MessageText}"),
-                cancellation
-            );
+            if (mapping.ChangeOf(record) is not { Shape: var shape, Content: var content })
+                return null;
+            // A truncation fails while deferred triggers of its transaction are pending.
+            if (shape.Action == RowAction.Truncate && rows.Count > 0)
+                return new(index, null);
+            if (shape.Action == RowAction.Truncate)
+                await RequireOnePartitionAsync(record, cancellation);
+            Table table = await catalog.GetAsync(shape.Table, cancellation);
+            // There is nothing to remove from a table that a later record will create.
+            if (!table.Exists && shape.Action != RowAction.Write && settings.CreatesTables)
+                return null;
+            return AddRow(rows, record, index, new(shape, content), table) is { } misfit ? new(index, misfit) : null;
+        }
+        catch (DataException fault)
+        {
+            await context.ReportAsync(record, fault, cancellation);
+            return null;
         }
     }
 
-    private NpgsqlBatch BatchOf(ReadOnlySpan<Row> rows)
+    private Misfit? AddRow(List<Row> rows, SinkRecord record, int index, RowChange change, Table table)
     {
-        NpgsqlBatch batch = new(connection);
-        for (int start = 0, end = 1; start < rows.Length; start = end++)
+        if (!layouts.TryGetValue(change.Shape, out RowLayout? layout) || !ReferenceEquals(layout.Table, table))
         {
-            while (end < rows.Length && rows[end].Statement == rows[start].Statement)
-                end++;
-            batch.BatchCommands.Add(rows[start].Statement.CommandFor(rows[start..end]));
+            if (changes.ForFields(table, change.Shape) is { } lack)
+                return lack;
+            if (layouts.Count >= CachedLayoutsMax)
+                layouts.Clear();
+            layout = new(change.Shape, table, settings);
+            layouts[change.Shape] = layout;
         }
-        return batch;
+        return layout.AddRow(rows, record, index, change.Content);
     }
 
-    // The classes: a key met twice, invalid data, a violated constraint, a value too large, and the RAISE of a trigger. A row that no partition
-    // of its table takes has the code of a check, without naming one: the table is at fault there.
-    private static bool IsFaultOfRow(PostgresException failure) =>
-        failure is not { SqlState: PostgresErrorCodes.CheckViolation, ConstraintName: null }
-        && failure.SqlState != SequenceExhausted
-        && (failure.SqlState[..2] is "21" or "22" or "23" || failure.SqlState == PostgresErrorCodes.RaiseException || IsTooLarge(failure));
-
-    // A database that has stopped writing because of its transaction ids has the same code. Unlike messages, routines are not translated.
-    private static bool IsTooLarge(PostgresException failure) =>
-        failure
-            is {
-                SqlState: PostgresErrorCodes.ProgramLimitExceeded,
-                Routine: "RelationGetBufferForTuple"
-                    or "index_form_tuple"
-                    or "index_form_tuple_context"
-                    or "_bt_check_third_page"
-                    or "GinFormTuple"
-                    or "make_tsvector"
-            };
-
-    private async Task<object?> LockAsync(string statement, TopicPartition partition, CancellationToken cancellation)
+    // An operator may have changed the table since it was read.
+    private async Task FollowAsync(SinkRecord record, Misfit misfit, CancellationToken cancellation)
     {
-        long key = (long)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes($"{context.ConnectorName}/{partition}")) >> 1);
-        await using NpgsqlCommand command = new(statement, connection) { Parameters = { new NpgsqlParameter<long> { TypedValue = key } } };
-        return await command.ExecuteScalarAsync(cancellation);
+        if (await catalog.RefreshAsync(misfit.Table, cancellation))
+            return;
+        await catalog.ChangeAsync(misfit.Table, misfit.Statement ?? throw new MismatchException(record, misfit.Cause), cancellation);
+    }
+
+    private async Task RequireOnePartitionAsync(SinkRecord truncation, CancellationToken cancellation)
+    {
+        SinkTopic topic = await context.DescribeTopicAsync(truncation.Origin.Topic, cancellation);
+        if (topic.Partitions == 1)
+            return;
+        throw new MismatchException(
+            truncation,
+            $"it truncates its table, but the topic has {topic.Partitions} partitions, so rows of the others may be older or newer. "
+                + "Remove from the copy the rows that the source no longer has"
+        );
     }
 
     private async ValueTask GuardAsync(Func<Task> work)

@@ -12,10 +12,10 @@ internal sealed class JdbcUrl
     private readonly IConnectorContext context;
 
     /// <exception cref="ConfigException">The address is invalid, or that of another database.</exception>
-    public JdbcUrl(ConnectConfig config, IConnectorContext context)
+    public JdbcUrl(JdbcSettings sink, IConnectorContext context)
     {
         this.context = context;
-        string url = config.GetString(Key);
+        string url = sink.Url;
         if (!url.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
         {
             string given =
@@ -25,16 +25,16 @@ internal sealed class JdbcUrl
         string[] parts = url[Scheme.Length..].Split('?', 2);
         string[] place = parts[0].StartsWith("//", StringComparison.Ordinal) ? parts[0][2..].Split('/', 2) : ["", parts[0]];
         if (place[0].Contains('@'))
-            throw new ConfigException(Key, "the login belongs in connection.user and connection.password");
+            throw new ConfigException(Key, "the login belongs in the keys for the user and the password");
         Settings = new()
         {
             Host = place[0].Length > 0 ? place[0] : "localhost",
             Database = place is [_, { Length: > 0 } database] ? Uri.UnescapeDataString(database) : null,
-            Username = config.GetStringOrNull("connection.user"),
-            Password = config.GetStringOrNull("connection.password"),
+            Username = sink.User,
+            Password = sink.Password,
             ApplicationName = $"moldau-connect {context.ConnectorName}",
-            Timezone = "UTC",
-            // The session holds the locks of its partitions, so it must end with its task.
+            Timezone = sink.Zone.Id,
+            // A task has one session, which ends with it.
             Pooling = false,
             TcpKeepAlive = true,
             CommandTimeout = 300,

@@ -3,65 +3,77 @@ using static Moldau.Connect.Sinks.Jdbc.PostgresText;
 
 namespace Moldau.Connect.Sinks.Jdbc;
 
-/// <summary>Represents a record with the text of its columns.</summary>
-internal readonly record struct Row(SinkRecord Record, RowStatement Statement, string?[] Values);
-
 /// <summary>
 /// Represents the statement that writes any number of records of one shape. Each column is one parameter, an array of texts, which the server
 /// casts to the column's type. So the statement is planned once for a batch, and strings fit columns such as <c>uuid</c>, <c>jsonb</c> and enums.
 /// </summary>
 internal sealed class RowStatement
 {
-    private readonly RowField[] fields;
-    private readonly TableColumn[] columns;
+    private readonly int[] written;
+    private readonly int keys;
+    private readonly string[] names;
+    private readonly string[] values;
     private readonly string text;
+    private readonly bool mayRepeatKeys;
 
-    // The fields of the key come first. Zero for a statement that may meet a key twice.
-    private readonly int distinctColumns;
-
-    public RowStatement(string table, RowShape shape, TableColumn[] columns, string mode)
+    /// <param name="unchanged">The fields whose columns are left as they are.</param>
+    public RowStatement(RowLayout layout, InsertMode mode, IReadOnlyList<int> unchanged)
     {
-        (fields, this.columns) = (shape.Fields, columns);
-        int keys = fields.Count(static field => field.IsKey);
-        string[] names = [.. columns.Select(static column => Identifier(column.Name))];
-        string[] values = [.. columns.Select(static (column, i) => $"r.c{i}::{column.Type}")];
-        string source =
-            $"unnest({Join(columns.Select(static (_, i) => $"${i + 1}"))}) AS r({Join(columns.Select(static (_, i) => $"c{i}"))})";
-        string match = string.Join(" AND ", names[..keys].Select((name, i) => $"t.{name} = {values[i]}"));
-        string insert = $"INSERT INTO {table} ({Join(names)}) SELECT {Join(values)} FROM {source}";
-        string conflict =
-            keys == names.Length ? "NOTHING" : "UPDATE SET " + Join(names[keys..].Select(static name => $"{name} = EXCLUDED.{name}"));
-        distinctColumns = shape.IsDeletion || mode == "insert" ? 0 : keys;
-        text =
-            shape.IsDeletion ? $"DELETE FROM {table} AS t USING {source} WHERE {match}"
-            : mode == "insert" ? insert
-            : mode == "upsert" ? $"{insert} ON CONFLICT ({Join(names[..keys])}) DO {conflict}"
-            : $"UPDATE {table} AS t SET {Join(names.Zip(values, static (name, value) => $"{name} = {value}").Skip(Math.Min(keys, names.Length - 1)))} FROM {source} WHERE {match}";
-    }
-
-    /// <exception cref="DataException">A value cannot be written.</exception>
-    public Row RowOf(SinkRecord record)
-    {
-        string?[] values = new string?[fields.Length];
-        for (int i = 0; i < values.Length; i++)
+        Layout = layout;
+        written = [.. Enumerable.Range(0, layout.Columns.Count).Except(unchanged)];
+        keys = layout.Shape.Fields.Count(static field => field.IsKey);
+        names = [.. written.Select(field => Identifier(layout.Columns[field].Name))];
+        values = [.. written.Select((field, i) => $"r.c{i}::{layout.Columns[field].Type.Name}")];
+        Kept = [.. unchanged.Where(field => !layout.IsLossy(field)).Select(field => layout.Columns[field])];
+        mayRepeatKeys = layout.Shape.Action != RowAction.Write || mode == InsertMode.Insert;
+        text = (layout.Shape.Action, mode) switch
         {
-            values[i] = Of(fields[i].Schema, fields[i].ValueOf(record), columns[i].Type);
-            if (values[i] is null && fields[i].IsKey)
-                throw new DataException($"the field '{fields[i].Name}' of the primary key is null");
-        }
-        return new(record, this, values);
+            (RowAction.Truncate, _) => $"TRUNCATE {Table}",
+            (RowAction.Delete, _) => $"DELETE FROM {Table} AS t USING {Source} WHERE {Match}",
+            (_, InsertMode.Insert) => Insert,
+            (_, InsertMode.Update) => Update,
+            _ when Kept.Count > 0 => $"WITH u AS ({Update} RETURNING 1) {Guard.Rows.Query("count(*) >= cardinality($1)")} FROM u",
+            _ => $"{Insert} ON CONFLICT ({List(names[..keys])}) DO {OnConflict}",
+        };
     }
+
+    public RowLayout Layout { get; }
+
+    /// <summary>Gets the columns whose values the records lack, and which must not be lost. An upsert then fails for a new row.</summary>
+    public IReadOnlyList<TableColumn> Kept { get; }
+
+    private string Table => Layout.Table.Name;
+
+    private string Source =>
+        $"unnest({List(written.Select(static (_, i) => $"${i + 1}"))}) AS r({List(written.Select(static (_, i) => $"c{i}"))})";
+
+    private string Match => string.Join(" AND ", names[..keys].Zip(values, static (name, value) => $"t.{name} = {value}"));
+
+    private string Insert => $"INSERT INTO {Table} ({List(names)}) SELECT {List(values)} FROM {Source}";
+
+    // A record that has only its key sets a column of the key to itself.
+    private string Update
+    {
+        get
+        {
+            IEnumerable<string> assignments = names.Zip(values, static (name, value) => $"{name} = {value}");
+            return $"UPDATE {Table} AS t SET {List(assignments.Skip(Math.Min(keys, names.Length - 1)))} FROM {Source} WHERE {Match}";
+        }
+    }
+
+    private string OnConflict =>
+        keys == names.Length ? "NOTHING" : "UPDATE SET " + List(names[keys..].Select(static name => $"{name} = EXCLUDED.{name}"));
 
     public NpgsqlBatchCommand CommandFor(ReadOnlySpan<Row> rows)
     {
-        List<string?[]> written = NewestOfEachKey(rows);
+        List<string?[]> newest = NewestOfEachKey(rows);
         NpgsqlBatchCommand command = new(text);
-        for (int column = 0; column < columns.Length; column++)
+        foreach (int field in written)
         {
-            string?[] values = new string?[written.Count];
-            for (int i = 0; i < values.Length; i++)
-                values[i] = written[i][column];
-            command.Parameters.Add(new NpgsqlParameter<string?[]> { TypedValue = values });
+            string?[] column = new string?[newest.Count];
+            for (int i = 0; i < column.Length; i++)
+                column[i] = newest[i][field];
+            command.Parameters.Add(new NpgsqlParameter<string?[]> { TypedValue = column });
         }
         return command;
     }
@@ -73,12 +85,10 @@ internal sealed class RowStatement
         HashSet<string> seen = [];
         for (int i = rows.Length - 1; i >= 0; i--)
         {
-            if (distinctColumns == 0 || seen.Add(string.Join('\0', rows[i].Values.AsSpan(0, distinctColumns))))
+            if (mayRepeatKeys || seen.Add(string.Join('\0', rows[i].Values.AsSpan(0, keys))))
                 newest.Add(rows[i].Values);
         }
         newest.Reverse();
         return newest;
     }
-
-    private static string Join(IEnumerable<string> parts) => string.Join(", ", parts);
 }

@@ -1,130 +1,117 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Connect.Sinks.Jdbc.Values;
 using Npgsql;
-using static Moldau.Connect.Sinks.Jdbc.PostgresText;
 
 namespace Moldau.Connect.Sinks.Jdbc;
 
 /// <summary>Represents a column of a table.</summary>
-/// <param name="Type">Its type without a length: a cast to <c>varchar(5)</c> would cut a longer text instead of failing.</param>
-/// <param name="Scale">The digits that a <c>numeric</c> keeps after the point; null if it keeps all.</param>
-internal sealed record TableColumn(string Name, string Type, int? Scale)
+/// <param name="Type">The type; for a domain, the type below it.</param>
+/// <param name="Declared">The type as it was declared, for messages.</param>
+internal sealed record TableColumn(string Name, ColumnType Type, string Declared, bool IsDomain, bool IsRequired);
+
+/// <summary>Represents a table as it was last read. One that does not exist has no columns.</summary>
+/// <param name="Name">The name in statements.</param>
+/// <param name="Fingerprint">A text that changes with the name, type or nullability of any column.</param>
+internal sealed record Table(string Name, TableColumn[] Columns, string Fingerprint)
 {
-    /// <summary>Returns whether values of a schema can lose digits or their time of day in this column.</summary>
-    public bool Rounds(Schema schema) =>
-        Type switch
-        {
-            "real" => schema.Type == DataType.Float64,
-            "date" => schema.Name?.EndsWith("Timestamp", StringComparison.Ordinal) == true,
-            "numeric" => Scale is { } digits
-                && (
-                    schema.Logical == LogicalType.Decimal
-                        ? schema.Scale > digits
-                        : schema.Type is DataType.Float32 or DataType.Float64 or DataType.Struct
-                ),
-            _ => false,
-        };
+    public bool Exists => Columns.Length > 0;
+
+    public TableColumn? Find(string name) =>
+        Array.Find(Columns, column => column.Name == name)
+        ?? Array.Find(Columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 }
 
-/// <summary>Finds the columns for the fields of records, and creates tables and columns where the configuration allows it.</summary>
-internal sealed class TableCatalog(NpgsqlConnection connection, ConnectConfig config, ILogger logger)
+/// <summary>Reads, remembers and changes the columns of tables.</summary>
+internal sealed class TableCatalog(NpgsqlConnection connection, ILogger logger)
 {
-    // A cast to a domain would cut texts too, so a column of a domain gets the type below it.
-    private const string ColumnsQuery = """
-        WITH RECURSIVE c(name, type, modifier) AS (
-          SELECT attname, atttypid, atttypmod FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
-          UNION ALL SELECT name, typbasetype, typtypmod FROM c JOIN pg_type ON oid = type WHERE typtype = 'd')
-        SELECT name::text, format_type(type, -1), substring(format_type(type, modifier) FROM '^numeric\(\d+,(.*)\)$')::int
+    private const int CachedTablesMax = 1000;
+
+    private const string Fingerprint = """
+        (SELECT coalesce(string_agg(concat_ws(':', attname, atttypid, atttypmod, attnotnull), ',' ORDER BY attnum), '')
+         FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped)
+        """;
+
+    // A cast to a domain would cut texts, so a column of a domain gets the type below it.
+    private const string ColumnsQuery = $"""
+        WITH RECURSIVE c(name, type, modifier, declared, domain, required) AS (
+          SELECT attname, atttypid, atttypmod, format_type(atttypid, atttypmod), false, attnotnull
+          FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
+          UNION ALL SELECT name, typbasetype, typtypmod, declared, true, required FROM c JOIN pg_type ON oid = type WHERE typtype = 'd')
+        SELECT name::text, format_type(type, -1), modifier, declared, domain, required, {Fingerprint}
         FROM c JOIN pg_type ON oid = type WHERE typtype <> 'd'
         """;
 
-    public bool CreatesTables => config.GetBoolean("auto.create");
+    private readonly Dictionary<string, Table> tables = [];
 
-    /// <summary>Returns a table's name for a statement.</summary>
-    public string NameOf(RowShape shape) =>
-        shape.Table.Length < 3 || (shape.Table.Length == 3 && shape.Table[0] == connection.Database)
-            ? string.Join('.', shape.Table.TakeLast(2).Select(Identifier))
-            : throw new ConfigException(
-                "table.name.format",
-                $"'{string.Join('.', shape.Table)}' is no table of the database {connection.Database}, because dots separate database, schema and table. "
-                    + "Set this key, or shorten the topic with the transformation RegexRouter"
-            );
+    /// <summary>
+    /// Returns a guard that fails if a table differs from what was read. It holds for a transaction that has locked the table.
+    /// </summary>
+    public static NpgsqlBatchCommand GuardOf(Table table) =>
+        Commands.Of(Guard.Columns.Query($"{Fingerprint} = $2"), table.Name, table.Fingerprint);
 
-    /// <summary>Returns the column of each field.</summary>
-    /// <exception cref="RetriableException">The table or a column is missing. The records are good, and wait until it has been created.</exception>
-    public async Task<TableColumn[]> ColumnsAsync(RowShape shape, CancellationToken cancellation)
+    /// <summary>Returns a table. The instance stays the same until <see cref="RefreshAsync"/> finds a change.</summary>
+    public async ValueTask<Table> GetAsync(string name, CancellationToken cancellation) =>
+        tables.GetValueOrDefault(name) ?? Remember(await ReadAsync(name, cancellation));
+
+    /// <summary>Reads a table again, and returns whether it has changed.</summary>
+    public async Task<bool> RefreshAsync(Table table, CancellationToken cancellation)
     {
-        string table = NameOf(shape);
-        List<TableColumn> columns = await ReadAsync(table, cancellation);
-        RowField[] missing = [.. shape.Fields.Where(field => Find(columns, field) is null)];
-        if (missing.Length > 0)
+        Table now = await ReadAsync(table.Name, cancellation);
+        if (now.Fingerprint == table.Fingerprint)
+            return false;
+        tables.Remove(table.Name);
+        Remember(now);
+        return true;
+    }
+
+    /// <summary>Creates or alters a table, unless somebody has changed it since it was read: a wider column must not be narrowed.</summary>
+    public async Task ChangeAsync(Table table, string statement, CancellationToken cancellation)
+    {
+        await using NpgsqlBatch batch = Commands.Transaction(connection);
+        if (table.Exists)
         {
-            await ChangeAsync(columns.Count == 0 ? Creation(table, shape) : Alteration(table, missing), cancellation);
-            return await ColumnsAsync(shape, cancellation);
+            // Outside a block, LOCK needs a BEGIN, which would leave the transaction open after a failure.
+            batch.BatchCommands.Add(new($"DO {PostgresText.Literal($"BEGIN LOCK TABLE {table.Name}; END")}"));
+            batch.BatchCommands.Add(GuardOf(table));
         }
-        TableColumn[] found = [.. shape.Fields.Select(field => Find(columns, field)!)];
-        foreach ((TableColumn column, RowField _) in found.Zip(shape.Fields).Where(static each => each.First.Rounds(each.Second.Schema)))
-            logger.ColumnRounds(column.Name, table, column.Type);
-        foreach (
-            string name in shape.IsDeletion
-                ? []
-                : config
-                    .GetList("fields.whitelist")
-                    .Except(shape.Fields.Select(static field => field.Name), StringComparer.OrdinalIgnoreCase)
-        )
-            logger.FieldAbsent(table, name);
-        return found;
-    }
-
-    /// <summary>Returns whether a table exists. A tombstone cannot create one, because it has only the key.</summary>
-    public async Task<bool> ExistsAsync(RowShape shape, CancellationToken cancellation) =>
-        (await ReadAsync(NameOf(shape), cancellation)).Count > 0;
-
-    private static TableColumn? Find(List<TableColumn> columns, RowField field) =>
-        columns.Find(column => column.Name == field.Name)
-        ?? columns.Find(column => column.Name.Equals(field.Name, StringComparison.OrdinalIgnoreCase));
-
-    private string Creation(string table, RowShape shape)
-    {
-        if (!CreatesTables)
-            throw new RetriableException($"the table {table} does not exist: create it, or set auto.create=true");
-        string[] keys = [.. shape.Fields.Where(static field => field.IsKey).Select(static field => Identifier(field.Name))];
-        IEnumerable<string> columns = shape.Fields.Select(static field => Definition(field) + (field.Schema.IsOptional ? "" : " NOT NULL"));
-        return $"CREATE TABLE {table} ({string.Join(", ", keys.Length == 0 ? columns : columns.Append($"PRIMARY KEY ({string.Join(", ", keys)})"))})";
-    }
-
-    // New columns allow nulls, because older rows and records lack them.
-    private string Alteration(string table, RowField[] missing) =>
-        config.GetBoolean("auto.evolve") && !Array.Exists(missing, static field => field.IsKey)
-            ? $"ALTER TABLE {table} {string.Join(", ", missing.Select(static field => "ADD COLUMN " + Definition(field)))}"
-            : throw new RetriableException(
-                $"the table {table} lacks the columns {string.Join(", ", missing.Select(static field => Identifier(field.Name)))}: add them, "
-                    + "leave them out with fields.whitelist, or set auto.evolve=true, which adds all but those of the primary key"
-            );
-
-    private static string Definition(RowField field)
-    {
-        string type = TypeOf(field.Schema);
-        return $"{Identifier(field.Name)} {type}{(Of(field.Schema, field.Schema.DefaultValue, type) is { } text ? " DEFAULT " + Literal(text) : "")}";
-    }
-
-    private async Task ChangeAsync(string statement, CancellationToken cancellation)
-    {
-        // A batch sends its text as it is. A command would look for semicolons and parameters in it.
-        await using NpgsqlBatch batch = new(connection) { BatchCommands = { new(statement) } };
-        await batch.ExecuteNonQueryAsync(cancellation);
-        logger.TableChanged(statement);
-    }
-
-    private async Task<List<TableColumn>> ReadAsync(string table, CancellationToken cancellation)
-    {
-        await using NpgsqlCommand query = new(ColumnsQuery, connection)
+        batch.BatchCommands.Add(new(statement));
+        try
         {
-            Parameters = { new NpgsqlParameter<string> { TypedValue = table } },
-        };
+            await batch.ExecuteNonQueryAsync(cancellation);
+        }
+        catch (PostgresException failure)
+        {
+            if (await RefreshAsync(table, cancellation))
+                return;
+            throw new RetriableException($"PostgreSQL refuses {statement}: {failure.MessageText}", failure);
+        }
+        logger.TableChanged(statement);
+        if (!await RefreshAsync(table, cancellation))
+            throw new RetriableException($"{statement} has not changed the columns of the table");
+    }
+
+    // Another task may create a missing table at any time.
+    private Table Remember(Table table)
+    {
+        if (tables.Count >= CachedTablesMax)
+            tables.Clear();
+        if (table.Exists)
+            tables[table.Name] = table;
+        return table;
+    }
+
+    private async Task<Table> ReadAsync(string name, CancellationToken cancellation)
+    {
+        await using NpgsqlBatch query = new(connection) { BatchCommands = { Commands.Of(ColumnsQuery, name) } };
         await using NpgsqlDataReader rows = await query.ExecuteReaderAsync(cancellation);
         List<TableColumn> columns = [];
+        string fingerprint = "";
         while (await rows.ReadAsync(cancellation))
-            columns.Add(new(rows.GetString(0), rows.GetString(1), rows.IsDBNull(2) ? null : rows.GetInt32(2)));
-        return columns;
+        {
+            ColumnType type = new(rows.GetString(1), rows.GetInt32(2));
+            columns.Add(new(rows.GetString(0), type, rows.GetString(3), rows.GetBoolean(4), rows.GetBoolean(5)));
+            fingerprint = rows.GetString(6);
+        }
+        return new(name, [.. columns], fingerprint);
     }
 }

@@ -2,9 +2,6 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Connect.Sinks.Storage;
 
-/// <summary>Represents the topic and the folder of a file.</summary>
-internal readonly record struct FilePlace(string Topic, string Folder);
-
 /// <summary>
 /// Frames encoded records with their places, so that one <see cref="OpenFile"/> can hold them for any number of files. A partition has such a
 /// backlog while its task may open no more files.
@@ -13,7 +10,7 @@ internal static class Backlog
 {
     public static byte[] Frame(FilePlace place, long offset, ReadOnlySpan<byte> record)
     {
-        Head head = new(offset, place.Topic.Length, place.Folder.Length, record.Length);
+        Head head = new(offset, place.Part, place.Topic.Length, place.Folder.Length, record.Length);
         return [.. MemoryMarshal.AsBytes([head]), .. MemoryMarshal.AsBytes((place.Topic + place.Folder).AsSpan()), .. record];
     }
 
@@ -27,15 +24,16 @@ internal static class Backlog
                 Head head = MemoryMarshal.Read<Head>(rest.Span);
                 int start = Head.Size + (sizeof(char) * (head.TopicLength + head.FolderLength));
                 string names = new(MemoryMarshal.Cast<byte, char>(rest.Span[Head.Size..start]));
-                yield return (new(names[..head.TopicLength], names[head.TopicLength..]), head.Offset, rest.Slice(start, head.RecordBytes));
+                FilePlace place = new(names[..head.TopicLength], names[head.TopicLength..], head.Part);
+                yield return (place, head.Offset, rest.Slice(start, head.RecordBytes));
                 rest = rest[(start + head.RecordBytes)..];
             }
         }
     }
 
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
-    private readonly record struct Head(long Offset, int TopicLength, int FolderLength, int RecordBytes)
+    private readonly record struct Head(long Offset, FilePart Part, int TopicLength, int FolderLength, int RecordBytes)
     {
-        public const int Size = 20;
+        public const int Size = 24;
     }
 }

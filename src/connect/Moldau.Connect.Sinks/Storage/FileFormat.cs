@@ -14,50 +14,43 @@ namespace Moldau.Connect.Sinks.Storage;
 /// <summary>Represents encoded records that follow each other.</summary>
 internal readonly record struct RecordRun(ReadOnlyMemory<byte> Bytes, int Count);
 
+/// <summary>Holds the settings of the formats in which a separator follows each value.</summary>
+internal sealed record LineOptions(bool IsCompressed = false, string BytesExtension = ".bin", string BytesSeparator = "\n");
+
 /// <summary>
 /// Represents a format of files. A record is encoded when it arrives, which finds its faults and leaves only bytes to keep. The file is made
-/// from these bytes when it is due.
+/// from these bytes when it is due, and the same records always give the same file.
 /// </summary>
 internal abstract class FileFormat
 {
     public abstract string Extension { get; }
 
+    /// <param name="key">The key that names the format.</param>
+    /// <param name="lines">How formats without a container are written.</param>
     /// <exception cref="ConfigException">There is no such format.</exception>
-    public static FileFormat Of(ConnectConfig config)
+    public static FileFormat Of(ConnectConfig config, string key, LineOptions lines)
     {
         bool replacesNull = config.GetBoolean("replace.null.with.default");
-        AvroOptions avro = replacesNull ? new(config) : new(config) { KeepsNull = true };
-        return config.GetString("format.class").Split('.')[^1] switch
+        AvroOptions avro = new(config) { KeepsNull = !replacesNull };
+        bool hasNumericDecimals = config.GetString("json.decimal.format") == "NUMERIC";
+        return config.GetString(key).Split('.')[^1] switch
         {
-            "JsonFormat" => new LineFormat(
-                ".json",
-                IsCompressed(config),
-                "\n",
-                Json(config.GetString("json.decimal.format") == "NUMERIC", replacesNull)
-            ),
-            "StringFormat" => new LineFormat(".txt", IsCompressed(config), "\n", static (_, value, target) =>
+            "JsonFormat" => new LineFormat(".json", lines.IsCompressed, "\n", Json(hasNumericDecimals, replacesNull)),
+            "StringFormat" => new LineFormat(".txt", lines.IsCompressed, "\n", static (_, value, target) =>
                 Encoding.UTF8.GetBytes(JavaText.Of(value), target)
             ),
-            "ByteArrayFormat" => new LineFormat(
-                config.Originals.GetValueOrDefault("format.bytearray.extension")?.Trim() ?? ".bin",
-                IsCompressed(config),
-                config.Originals.GetValueOrDefault("format.bytearray.separator") ?? "\n",
-                static (_, value, target) =>
-                    target.Write(
-                        value as byte[] ?? throw new DataException("ByteArrayFormat needs bytes: use ByteArrayConverter for values")
-                    )
-            ),
+            "ByteArrayFormat" => new ByteArrayFormat(lines),
             "AvroFormat" => new AvroFormat(config.GetString("avro.codec"), avro),
             "ParquetFormat" => new ParquetFormat(config.GetString("parquet.codec"), avro.KeepsNull),
             var other => throw new ConfigException(
-                "format.class",
+                key,
                 $"{other} is not one of JsonFormat, AvroFormat, ParquetFormat, ByteArrayFormat and StringFormat"
             ),
         };
     }
 
-    public static bool IsCompressed(ConnectConfig config) =>
-        "gzip".Equals(config.Originals.GetValueOrDefault("s3.compression.type")?.Trim(), StringComparison.OrdinalIgnoreCase);
+    /// <exception cref="DataException">The format can hold no value of this schema.</exception>
+    public virtual void Check(Schema? schema) { }
 
     /// <summary>Appends a record. After an exception, the caller discards what was appended.</summary>
     /// <exception cref="DataException">The format cannot hold the value.</exception>
@@ -83,7 +76,7 @@ internal abstract class FileFormat
 }
 
 /// <summary>A format in which a separator follows each value.</summary>
-internal sealed class LineFormat(string extension, bool isCompressed, string separator, Action<Schema?, object, IBufferWriter<byte>> write)
+internal class LineFormat(string extension, bool isCompressed, string separator, Action<Schema?, object, IBufferWriter<byte>> write)
     : FileFormat
 {
     public override string Extension => isCompressed ? extension + ".gz" : extension;
@@ -107,6 +100,22 @@ internal sealed class LineFormat(string extension, bool isCompressed, string sep
     }
 }
 
+/// <summary>The bytes of each value, with a separator.</summary>
+internal sealed class ByteArrayFormat(LineOptions options)
+    : LineFormat(options.BytesExtension, options.IsCompressed, options.BytesSeparator, Write)
+{
+    private const string Need = "ByteArrayFormat needs bytes: use ByteArrayConverter";
+
+    public override void Check(Schema? schema)
+    {
+        if (schema is not (null or { Type: DataType.Bytes, Logical: LogicalType.None }))
+            throw new DataException(Need);
+    }
+
+    private static void Write(Schema? schema, object value, IBufferWriter<byte> target) =>
+        target.Write(value as byte[] ?? throw new DataException(Need));
+}
+
 /// <summary>Avro's object container files, with the schemas of the Avro converter.</summary>
 internal sealed class AvroFormat(string codec, AvroOptions options) : FileFormat
 {
@@ -114,6 +123,8 @@ internal sealed class AvroFormat(string codec, AvroOptions options) : FileFormat
     private readonly SchemaCache<ParsedAvroSchema> schemas = new(schema => AvroSchemaWriter.Translate(schema, options));
 
     public override string Extension => ".avro";
+
+    public override void Check(Schema? schema) => schemas.Get(Required(schema));
 
     public override void Encode(Schema? schema, object value, ArrayBufferWriter<byte> target)
     {
@@ -130,8 +141,7 @@ internal sealed class AvroFormat(string codec, AvroOptions options) : FileFormat
 
     public override IEnumerable<ReadOnlyMemory<byte>> Assemble(Schema? schema, IEnumerable<RecordRun> runs)
     {
-        // Readers that split a file search for this marker, so a record must not be able to contain it.
-        byte[] sync = RandomNumberGenerator.GetBytes(16);
+        byte[] sync = MarkerOf(runs);
         ArrayBufferWriter<byte> piece = new();
         AvroContainer.WriteHeader(schemas.Get(schema!).Text, codec, [], sync, piece);
         foreach (RecordRun run in runs)
@@ -140,5 +150,14 @@ internal sealed class AvroFormat(string codec, AvroOptions options) : FileFormat
             yield return piece.WrittenMemory;
             piece.ResetWrittenCount();
         }
+    }
+
+    // Readers that split a file search for this marker, so a record must not be able to contain it. A random one would differ in a replay.
+    private static byte[] MarkerOf(IEnumerable<RecordRun> runs)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (RecordRun run in runs)
+            hash.AppendData(run.Bytes.Span);
+        return hash.GetHashAndReset()[..16];
     }
 }

@@ -2,7 +2,7 @@ using Moldau.ObjectStores;
 
 namespace Moldau.Connect.Sinks.Storage;
 
-/// <summary>Reads the configuration of Confluent's HDFS sink, and writes over WebHDFS.</summary>
+/// <summary>Reads the configuration of Confluent's sinks for HDFS 2 and HDFS 3, and writes over WebHDFS.</summary>
 internal sealed class HdfsSinkConnector() : StorageSinkConnector([])
 {
     private static readonly ConfigDef Keys = new ConfigDef()
@@ -29,7 +29,8 @@ internal sealed class HdfsSinkConnector() : StorageSinkConnector([])
 
     public override ConfigDef Config => Keys;
 
-    public override bool NamesLastOffset => true;
+    public override StorageSettings SettingsOf(ConnectConfig config) =>
+        new(config) { NamesLastOffset = true, Values = FileFormat.Of(config, "format.class", LinesOf(config)) };
 
     public override StoreSettings StoreOf(ConnectConfig config)
     {

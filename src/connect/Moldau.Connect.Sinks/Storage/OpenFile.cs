@@ -7,11 +7,15 @@ namespace Moldau.Connect.Sinks.Storage;
 internal sealed class OpenFile(string stem, long firstOffset, Spool spool) : IDisposable
 {
     // The size of a row group or block, and so the memory that assembling a file takes.
-    private const int RunBytes = 16 << 20;
+    private const int RunBytes = 8 << 20;
 
     private readonly List<(int[] Blocks, int Length, int Count)> spilled = [];
+
+    // The number of spills at the end of each run. Spills depend on the load, but runs must not, so that a replay gives the same bytes.
+    private readonly List<int> runEnds = [];
     private readonly PooledBuffer latest = new();
     private int latestCount;
+    private long runLength;
 
     public string Stem => stem;
 
@@ -26,9 +30,15 @@ internal sealed class OpenFile(string stem, long firstOffset, Spool spool) : IDi
     public void Add(long offset, ReadOnlySpan<byte> record)
     {
         latest.Write(record);
-        (LastOffset, Count, latestCount) = (offset, Count + 1, latestCount + 1);
-        if (latest.Length >= RunBytes / 2)
-            Spill();
+        LastOffset = offset;
+        Count++;
+        latestCount++;
+        runLength += record.Length;
+        if (runLength < RunBytes)
+            return;
+        Spill();
+        runEnds.Add(spilled.Count);
+        runLength = 0;
     }
 
     public void Spill()
@@ -39,26 +49,22 @@ internal sealed class OpenFile(string stem, long firstOffset, Spool spool) : IDi
         latestCount = 0;
     }
 
-    /// <summary>Returns the records in order. Small spills are joined, so that they do not become small row groups.</summary>
+    /// <summary>Returns the records in order, in runs whose ends depend only on the records.</summary>
     public IEnumerable<RecordRun> Runs()
     {
         using PooledBuffer run = new();
-        int count = 0;
-        foreach ((int[] blocks, int length, int records) in spilled)
+        int start = 0;
+        foreach (int end in runEnds)
         {
-            if (count > 0 && run.Length + length > RunBytes)
-            {
-                yield return new(run.Memory, count);
-                run.Clear();
-                count = 0;
-            }
-            spool.Read(blocks, run.GetSpan(length)[..length]);
-            run.Advance(length);
-            count += records;
+            int records = Read(start, end, run);
+            yield return new(run.Memory, records);
+            start = end;
         }
+        int count = Read(start, spilled.Count, run);
         if (count > 0)
             run.Write(latest.Span);
-        yield return new((count > 0 ? run : latest).Memory, count + latestCount);
+        if (count + latestCount > 0)
+            yield return new((count > 0 ? run : latest).Memory, count + latestCount);
     }
 
     public void Dispose()
@@ -66,5 +72,19 @@ internal sealed class OpenFile(string stem, long firstOffset, Spool spool) : IDi
         latest.Dispose();
         spilled.ForEach(spill => spool.Release(spill.Blocks));
         spilled.Clear();
+    }
+
+    // Fills a buffer with some spills, and returns the number of their records.
+    private int Read(int start, int end, PooledBuffer run)
+    {
+        run.Clear();
+        int count = 0;
+        foreach ((int[] blocks, int length, int records) in spilled[start..end])
+        {
+            spool.Read(blocks, run.GetSpan(length)[..length]);
+            run.Advance(length);
+            count += records;
+        }
+        return count;
     }
 }

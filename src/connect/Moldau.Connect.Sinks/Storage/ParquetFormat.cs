@@ -28,6 +28,8 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
             _ => ".parquet",
         };
 
+    public override void Check(Schema? schema) => layouts.Get(Required(schema));
+
     public override void Encode(Schema? schema, object value, ArrayBufferWriter<byte> target) =>
         Shred(layouts.Get(Required(schema)), value, default, target);
 

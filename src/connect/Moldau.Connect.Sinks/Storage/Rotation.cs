@@ -2,78 +2,69 @@ using Moldau.Connect.Java;
 
 namespace Moldau.Connect.Sinks.Storage;
 
-/// <summary>Represents the open files of one Kafka partition, which share a schema and are written together.</summary>
-/// <param name="FirstOffset">The offset of their first record.</param>
-/// <param name="FirstTimeMs">The time of that record.</param>
-/// <param name="OpenedMs">When it arrived.</param>
-internal sealed record OpenPartition(long FirstOffset, Schema? Schema, long FirstTimeMs, long OpenedMs)
+/// <summary>Decides when time or a schema ends the open files of a partition.</summary>
+internal sealed class Rotation(StorageSettings settings)
 {
-    public OrderedDictionary<FilePlace, OpenFile> Files { get; } = [];
+    private readonly Partitioner partitioner = settings.Partitioner;
 
-    /// <summary>Gets or sets the records from the first one for which the task could open no further file.</summary>
-    public OpenFile? Backlog { get; set; }
-
-    public int Count { get; set; }
-}
-
-/// <summary>Decides when the open files of a partition end.</summary>
-internal sealed class Rotation(ConnectConfig config, Partitioner partitioner)
-{
-    private const long MsPerDay = 86_400_000;
-
-    private readonly int recordsMax = config.GetInt("flush.size");
-    private readonly long intervalMs = config.GetLong("rotate.interval.ms");
-    private readonly long scheduleMs = config.GetLong("rotate.schedule.interval.ms");
-    private readonly bool fillsFields = config.GetString("schema.compatibility") is "BACKWARD" or "FULL";
-
-    public bool NeedsTime => intervalMs > 0 || partitioner.NeedsTime;
-
-    public bool IsFull(int records) => records >= recordsMax;
-
-    public bool EndsBefore(OpenPartition open, Schema? schema, long timeMs) => schema != open.Schema || HasElapsed(open, timeMs);
-
-    /// <summary>Returns whether the clock ends the files, without a further record.</summary>
-    public bool IsDue(OpenPartition open, long nowMs) =>
-        (partitioner.UsesClock && HasElapsed(open, nowMs)) || (scheduleMs > 0 && PeriodOf(nowMs) != PeriodOf(open.OpenedMs));
-
-    /// <summary>
-    /// Returns an older record with the schema of the open files, if it only lacks optional fields, and otherwise null. Producers of two versions
-    /// would otherwise begin a file with each record. No value is dropped for it.
-    /// </summary>
-    public SchemaAndValue? Fit(OpenPartition? open, SinkRecord record, long timeMs)
+    /// <summary>Returns the time of a record, or 0 if neither folders nor rotation need one.</summary>
+    /// <exception cref="DataException">The record has no time.</exception>
+    public long TimeOf(SinkRecord record, OpenPartition? open, long clockMs)
     {
-        if (
-            !fillsFields
-            || open?.Schema is not { } newer
-            || newer == record.ValueSchema
-            || record.Value is not Struct older
-            || HasElapsed(open, timeMs)
-        )
-            return null;
-        bool fits =
-            older.Schema.Fields.All(field => newer.Field(field.Name)?.Schema == field.Schema)
-            && newer.Fields.All(field =>
-                older.Schema.Field(field.Name) is not null || field.Schema is { IsOptional: true } or { DefaultValue: not null }
-            );
-        return fits && newer.Type == DataType.Struct
-            ? new(
-                newer,
-                new Struct(
-                    newer,
-                    [
-                        .. newer.Fields.Select(field =>
-                            older.Schema.Field(field.Name) is { } own ? older.Values[own.Index] : field.Schema.DefaultValue
-                        ),
-                    ]
-                )
-            )
-            : null;
+        if (settings.RotateIntervalMs <= 0 && !partitioner.NeedsTime)
+            return 0;
+        // A tombstone has no field with a time, and its folder needs none.
+        if (record.Value is null && partitioner.Extractor == TimeExtractor.RecordField)
+            return open?.FirstTimeMs ?? record.TimestampMs ?? 0;
+        return partitioner.TimeOf(record, clockMs);
     }
 
-    private bool HasElapsed(OpenPartition open, long timeMs) => intervalMs > 0 && (Int128)timeMs - open.FirstTimeMs >= intervalMs;
+    public bool HasElapsed(OpenPartition open, long timeMs) =>
+        settings.RotateIntervalMs > 0 && (Int128)timeMs - open.FirstTimeMs >= settings.RotateIntervalMs;
 
-    private (long Day, long Period) PeriodOf(long timeMs) =>
-        JavaCalendar.Divide(partitioner.LocalMs(timeMs), MsPerDay) is var (day, ms) && scheduleMs <= MsPerDay
-            ? (day, ms / scheduleMs)
-            : (0, timeMs / scheduleMs);
+    /// <summary>Returns whether the clock ends the files, without a further record.</summary>
+    public bool IsDue(OpenPartition open, long nowMs)
+    {
+        if (settings.ScheduleIntervalMs > 0 && PeriodOf(nowMs) != PeriodOf(open.OpenedMs))
+            return true;
+        return partitioner.Extractor == TimeExtractor.Wallclock
+            && (HasElapsed(open, nowMs) || !partitioner.SharesFolder(open.FirstTimeMs, nowMs));
+    }
+
+    /// <summary>
+    /// Returns the value of a record. If it only lacks optional fields of the open files' schema, it gets that schema: producers of two
+    /// versions would otherwise begin a file with each record. No value is dropped for it.
+    /// </summary>
+    public SchemaAndValue Fit(OpenPartition? open, SinkRecord record)
+    {
+        Schema? newer = settings.FillsFields ? open?.SchemaOf(FilePart.Values) : null;
+        if (
+            newer is not { Type: DataType.Struct }
+            || newer == record.ValueSchema
+            || record.Value is not Struct older
+            || !Extends(newer, older.Schema)
+        )
+            return new(record.ValueSchema, record.Value);
+        object?[] values =
+        [
+            .. newer.Fields.Select(field =>
+                older.Schema.Field(field.Name) is { } own ? older.Values[own.Index] : field.Schema.DefaultValue
+            ),
+        ];
+        return new(newer, new Struct(newer, values));
+    }
+
+    private static bool Extends(Schema newer, Schema older) =>
+        older.Fields.All(field => newer.Field(field.Name)?.Schema == field.Schema)
+        && newer.Fields.All(field =>
+            older.Field(field.Name) is not null || field.Schema is { IsOptional: true } or { DefaultValue: not null }
+        );
+
+    private (long Day, long Period) PeriodOf(long timeMs)
+    {
+        if (settings.ScheduleIntervalMs > Instant.MsPerDay)
+            return (0, timeMs / settings.ScheduleIntervalMs);
+        (long day, long ms) = JavaCalendar.Divide(partitioner.LocalMs(timeMs), Instant.MsPerDay);
+        return (day, ms / settings.ScheduleIntervalMs);
+    }
 }

@@ -4,7 +4,7 @@ namespace Moldau.Connect.Sinks.Storage;
 
 /// <summary>
 /// Keeps encoded records in a temporary file when memory is short. Writing their files early instead would make the files' ends depend on the
-/// load, and a replay could then not replace them exactly. The file has no name, so a crash leaves nothing behind.
+/// load, and a rewind could then not make the same files. The file has no name, so a crash leaves nothing behind.
 /// </summary>
 internal sealed class Spool : IDisposable
 {
@@ -48,7 +48,8 @@ internal sealed class Spool : IDisposable
     public void Dispose()
     {
         file?.Dispose();
-        (file, blocks) = (null, 0);
+        file = null;
+        blocks = 0;
         free.Clear();
     }
 

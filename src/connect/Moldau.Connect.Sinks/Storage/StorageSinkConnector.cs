@@ -43,7 +43,7 @@ internal abstract class StorageSinkConnector(IReadOnlyList<IStoreProvider> provi
             "With NONE and FORWARD, each change of the schema begins new files. Otherwise a record that only lacks optional fields does not."
         )
         .Choose("behavior.on.null.values", "fail", ["fail", "ignore"], "Whether a tombstone is a bad record, or is left out.")
-        .Define("replace.null.with.default", ConfigType.Boolean, "true", "Whether a null becomes the default of its field.")
+        .Define("replace.null.with.default", ConfigType.Boolean, "false", "Whether a null becomes the default of its field.")
         .Choose("parquet.codec", "snappy", ["snappy", "gzip", "zstd", "none", "uncompressed"], "The compression of Parquet files.")
         .Choose("avro.codec", "null", ["null", "deflate", "snappy"], "The compression of Avro files.")
         .Choose(
@@ -58,9 +58,6 @@ internal abstract class StorageSinkConnector(IReadOnlyList<IStoreProvider> provi
         .Include(Partitioner.Config)
         .Include(AvroOptions.Config)
         .WithLicenceKeys();
-
-    /// <summary>Gets whether a file's name also has the offset of its last record.</summary>
-    public abstract bool NamesLastOffset { get; }
 
     public IReadOnlyList<IStoreProvider> Providers => providers;
 
@@ -77,38 +74,46 @@ internal abstract class StorageSinkConnector(IReadOnlyList<IStoreProvider> provi
         SinkChecks.Collect(() =>
         {
             _ = StoreOf(config);
-            FileFormat format = FileFormat.Of(config);
-            if (format is ParquetFormat or AvroFormat)
-                SinkChecks.RequireSchemas(config, "This format");
-            return
-            [
-                .. new Partitioner(config, context.Time).Warnings,
-                .. format is ParquetFormat or AvroFormat && FileFormat.IsCompressed(config)
-                    ? SinkChecks.WithoutEffect(config, "on this format, which has a codec of its own", "s3.compression.type")
-                    : [],
-            ];
+            StorageSettings settings = SettingsOf(config);
+            List<ConfigProblem> warnings = [.. settings.Partitioner.Warnings];
+            if (settings.Values is LineFormat)
+                return warnings;
+            SinkChecks.RequireSchemas(config, "This format");
+            if (LinesOf(config).IsCompressed)
+                warnings.AddRange(SinkChecks.WithoutEffect(config, "on this format, which has a codec of its own", "s3.compression.type"));
+            return warnings;
         });
 
+    /// <exception cref="ConfigException">The keys contradict each other.</exception>
+    public abstract StorageSettings SettingsOf(ConnectConfig config);
+
+    /// <summary>Returns the store, with <c>topics.dir</c> as its prefix, so that nothing is ever written outside.</summary>
     /// <exception cref="ConfigException">The keys of the store are invalid.</exception>
     public abstract StoreSettings StoreOf(ConnectConfig config);
 
     /// <param name="url">The address of the store.</param>
     /// <param name="urlKey">The key to blame for it.</param>
-    /// <param name="keys">For each key of the connector, that of the store. Empty values are left out.</param>
-    protected static StoreSettings Parse(ConnectConfig config, string url, string urlKey, params (string Own, string Store)[] keys)
+    /// <param name="keys">The keys of the store. Those with empty values are left out.</param>
+    protected static StoreSettings Parse(ConnectConfig config, string url, string urlKey, params StoreKey[] keys)
     {
+        string folder = config.GetString("topics.dir").Trim('/');
+        StoreKey[] all = [.. keys, new("topics.dir", "key.prefix", folder.Length == 0 ? "" : folder + "/")];
         try
         {
-            Dictionary<string, string> values = keys.Select(key =>
-                    (key.Store, Value: config.Originals.GetValueOrDefault(key.Own)?.Trim() ?? "")
-                )
-                .Where(static entry => entry.Value.Length > 0)
-                .ToDictionary();
-            return StoreSettings.Parse(url, values)!;
+            return StoreSettings.Parse(
+                url,
+                all.Where(static key => key.Value.Length > 0).ToDictionary(static key => key.Name, static key => key.Value)
+            )!;
         }
         catch (StoreSettingException invalid)
         {
-            throw new ConfigException(Array.Find(keys, key => key.Store == invalid.Key).Own ?? urlKey, invalid.Reason);
+            throw new ConfigException(Array.Find(all, key => key.Name == invalid.Key)?.Origin ?? urlKey, invalid.Reason);
         }
     }
+
+    protected virtual LineOptions LinesOf(ConnectConfig config) => new();
+
+    /// <summary>Represents a setting of the store.</summary>
+    /// <param name="Origin">The key of the connector that it comes from.</param>
+    protected sealed record StoreKey(string Origin, string Name, string Value);
 }

@@ -1,6 +1,3 @@
-using System.Buffers;
-using System.Globalization;
-using System.Text;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Runtime;
@@ -9,50 +6,54 @@ namespace Moldau.Connect.Sinks.Storage;
 
 /// <summary>Collects the records of each partition in one open file for each folder, and writes all of them when the partition is due.</summary>
 /// <remarks>
-/// The committed offset is always that of the first record of the open files. After a crash the same records therefore begin the same files,
-/// which end at the same records unless the clock decides, and replace those that were written before. That is all there is to exactly-once.
+/// The committed offset is always that of the first record of the open files. <see cref="PartitionWriter"/> has the rest of exactly-once.
 /// </remarks>
 internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
 {
-    private const long MemoryBytesMax = 64 << 20;
-
-    // HDFS allows 255 bytes in a name, to which an unfinished upload adds its suffix.
-    private const int NameBytesMax = 200;
-
-    private readonly Dictionary<TopicPartition, OpenPartition> partitions = [];
-    private readonly ArrayBufferWriter<byte> encoded = new();
-    private readonly Spool spool = new();
     private ISinkTaskContext context = null!;
-    private ConnectConfig config = null!;
-    private Partitioner partitioner = null!;
+    private StorageSettings settings = null!;
     private Rotation rotation = null!;
-    private FileFormat format = null!;
+    private RecordEncoder encoder = null!;
+    private FileNames names = null!;
+    private OpenFileSet files = null!;
     private FileUploads uploads = null!;
+    private PartitionWriter writer = null!;
     private IObjectStore? store;
-    private long memoryBytes,
-        openFiles,
-        ignored;
+    private long ignored;
 
     // After a batch that has failed halfway, the worker's offsets may lie within files that were written.
     private bool hasFailed;
 
     public override ValueTask StartAsync(ConnectConfig config, ISinkTaskContext context, CancellationToken cancellation)
     {
-        (this.context, this.config, format, partitioner) = (context, config, FileFormat.Of(config), new(config, context.Time));
-        rotation = new(config, partitioner);
-        store = connector.StoreOf(config).Open(new ThreadPoolScheduler(context.Time, context.Logger.StoreFailed), connector.Providers);
-        uploads = new(store!, context.Logger);
+        this.context = context;
+        settings = connector.SettingsOf(config);
+        StoreSettings place = connector.StoreOf(config);
+        rotation = new(settings);
+        encoder = new(settings);
+        names = new(settings, place.Prefix);
+        files = new(settings, names, connector.OpenFilesMax);
+        store = place.Open(new ThreadPoolScheduler(context.Time, context.Logger.StoreFailed), connector.Providers);
+        StoredFiles stored = new(store, names, context);
+        uploads = new(store, stored, context.Logger);
+        writer = new(store, files, stored, uploads, context);
+        return default;
+    }
+
+    public override ValueTask OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        foreach (TopicPartition partition in partitions)
+            writer.Open(partition);
         return default;
     }
 
     public override async ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
     {
         hasFailed = true;
+        MismatchException? mismatch;
         try
         {
-            await AddAndRotateAsync(records, cancellation);
-            context.SetGauge("open_files", openFiles);
-            hasFailed = false;
+            mismatch = await RotateAndAddAsync(records, cancellation);
         }
         catch (ObjectStoreException failure)
         {
@@ -61,10 +62,14 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new RetriableException(
-                $"the open files need more than {MemoryBytesMax >> 20} MiB, and the temporary folder fails: {failure.Message}",
+                $"the open files need more than {OpenFileSet.MemoryBytesMax >> 20} MiB, and the temporary folder fails: {failure.Message}",
                 failure
             );
         }
+        hasFailed = false;
+        context.SetGauge("open_files", files.Count);
+        if (mismatch is not null)
+            throw mismatch;
     }
 
     public override ValueTask<IReadOnlyDictionary<TopicPartition, long>> PreCommitAsync(
@@ -76,36 +81,43 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
                 ? []
                 : offsets.ToDictionary(
                     static entry => entry.Key,
-                    entry => partitions.GetValueOrDefault(entry.Key)?.FirstOffset ?? entry.Value
+                    entry => files.Partitions.GetValueOrDefault(entry.Key)?.FirstOffset ?? entry.Value
                 )
         );
 
-    public override ValueTask CloseAsync(IReadOnlyCollection<TopicPartition> revoked, CancellationToken cancellation)
+    public override ValueTask CloseAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
-        foreach (TopicPartition partition in revoked)
-        {
-            if (partitions.Remove(partition, out OpenPartition? open))
-                Release(open);
-        }
+        foreach (TopicPartition partition in partitions)
+            writer.Close(partition);
         return default;
     }
 
     public override ValueTask DisposeAsync()
     {
-        spool.Dispose();
+        files?.Dispose();
         store?.Dispose();
         return base.DisposeAsync();
     }
 
-    private async ValueTask AddAndRotateAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
+    // The clock is read once, and first ends the files that are due. So all records of the open files have the same folder by the clock.
+    private async ValueTask<MismatchException?> RotateAndAddAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
     {
+        long nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         try
         {
+            foreach ((TopicPartition partition, OpenPartition open) in files.Partitions.ToArray())
+            {
+                if (writer.UnfinishedCut(partition) is null && rotation.IsDue(open, nowMs))
+                    await writer.WriteAsync(partition, cancellation);
+            }
             foreach (SinkRecord record in records)
-                await AddAsync(record, cancellation);
-            long nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            foreach ((TopicPartition partition, OpenPartition _) in partitions.Where(open => rotation.IsDue(open.Value, nowMs)).ToArray())
-                await WriteAsync(partition, cancellation);
+                await AddAsync(record, nowMs, cancellation);
+            return null;
+        }
+        catch (MismatchException mismatch)
+        {
+            await writer.WriteAsync(mismatch.Record.Origin, cancellation);
+            return mismatch;
         }
         finally
         {
@@ -113,40 +125,25 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         }
     }
 
-    private async ValueTask AddAsync(SinkRecord record, CancellationToken cancellation)
+    private async ValueTask AddAsync(SinkRecord record, long nowMs, CancellationToken cancellation)
     {
-        if (record.Value is null && config.GetString("behavior.on.null.values") == "ignore")
+        FileCut? cut = writer.UnfinishedCut(record.Origin);
+        if (record.Offset >= cut?.End)
         {
-            context.SetGauge("ignored_tombstones", ++ignored);
+            await writer.WriteAsync(record.Origin, cancellation);
+            cut = null;
+        }
+        if (record.Value is null && settings.Tombstones == TombstoneMode.Ignore)
+        {
+            ignored++;
+            context.SetGauge("ignored_tombstones", ignored);
             return;
         }
         try
         {
-            long timeMs = rotation.NeedsTime ? partitioner.TimeOf(record) : 0;
-            FilePlace place = new(record.Topic, partitioner.FolderOf(record, timeMs));
-            OpenPartition? open = partitions.GetValueOrDefault(record.Origin);
-            OpenFile? file = open?.Files.GetValueOrDefault(place);
-            string stem = file?.Stem ?? StemOf(record.Origin, place);
-            SchemaAndValue data = rotation.Fit(open, record, timeMs) ?? new(record.ValueSchema, record.Value);
-            encoded.ResetWrittenCount();
-            format.Encode(
-                data.Schema,
-                data.Value ?? throw new DataException("the record is a tombstone; behavior.on.null.values=ignore leaves those out"),
-                encoded
-            );
-            // Only a record that will be written may end files, or a dead letter would shift their ends.
-            if (open is not null && rotation.EndsBefore(open, data.Schema, timeMs))
-            {
-                await WriteAsync(record.Origin, cancellation);
-                (open, file) = (null, null);
-            }
-            open ??= partitions[record.Origin] = new(record.Offset, data.Schema, timeMs, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            if (open.Backlog is null && (file is not null || openFiles < connector.OpenFilesMax))
-                Keep(file ?? Open(open, place, stem, record.Offset), record.Offset, encoded.WrittenSpan);
-            else
-                Keep(open.Backlog ??= new("", 0, spool), record.Offset, Backlog.Frame(place, record.Offset, encoded.WrittenSpan));
-            if (rotation.IsFull(++open.Count))
-                await WriteAsync(record.Origin, cancellation);
+            OpenPartition open = await EncodeAndAddAsync(record, nowMs, cut, cancellation);
+            if (cut is null ? open.Count >= settings.FlushSize : open.End == cut.End)
+                await writer.WriteAsync(record.Origin, cancellation);
         }
         catch (DataException fault)
         {
@@ -154,86 +151,33 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         }
     }
 
-    private OpenFile Open(OpenPartition open, FilePlace place, string stem, long offset)
+    private async ValueTask<OpenPartition> EncodeAndAddAsync(SinkRecord record, long nowMs, FileCut? cut, CancellationToken cancellation)
     {
-        openFiles++;
-        return open.Files[place] = new(stem, offset, spool);
-    }
-
-    private void Keep(OpenFile file, long offset, ReadOnlySpan<byte> record)
-    {
-        memoryBytes -= file.MemoryBytes;
-        file.Add(offset, record);
-        memoryBytes += file.MemoryBytes;
-        if (memoryBytes <= MemoryBytesMax)
-            return;
-        foreach (OpenFile? each in partitions.Values.SelectMany(static open => open.Files.Values.Append(open.Backlog)))
-            each?.Spill();
-        memoryBytes = 0;
-    }
-
-    // The name has the topic that was read: two topics that are routed to one would otherwise replace each other's files.
-    private string StemOf(TopicPartition origin, FilePlace place)
-    {
-        string delimiter = config.GetString("file.delim");
-        string name = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Partitioner.Escape(origin.Topic)}{delimiter}{origin.Partition}{delimiter}"
-        );
-        string stem = $"{config.GetString("topics.dir").Trim('/')}/{Partitioner.Escape(place.Topic)}/{place.Folder}/{name}".TrimStart('/');
-        return
-            Encoding.UTF8.GetByteCount(stem) <= 900
-            && !stem.Any(char.IsControl)
-            && place.Folder.Split('/').All(static part => Encoding.UTF8.GetByteCount(part) <= NameBytesMax)
-            ? stem
-            : throw new DataException(
-                $"the record's folder cannot be named: it has a control character, a part of more than {NameBytesMax} bytes, or more than 900 in all"
-            );
-    }
-
-    private async Task WriteAsync(TopicPartition partition, CancellationToken cancellation)
-    {
-        OpenPartition open = partitions[partition];
-        if (open.Backlog is { } backlog)
+        OpenPartition? open = files.Partitions.GetValueOrDefault(record.Origin);
+        long timeMs = rotation.TimeOf(record, open, clockMs: cut?.ClockMs ?? nowMs);
+        bool hasElapsed = cut is null && open is not null && rotation.HasElapsed(open, timeMs);
+        encoder.Encode(record, rotation.Fit(hasElapsed ? null : open, record));
+        string folder = record.Value is null ? settings.TombstoneFolder : settings.Partitioner.FolderOf(record, timeMs);
+        FilePlace place = new(record.Topic, folder, encoder.Parts[0].Part);
+        string stem = open?.Files.GetValueOrDefault(place)?.Stem ?? names.StemOf(record.Origin, place);
+        // Only a record that will be written may end files, or a dead letter would shift their ends.
+        if (open is not null && (hasElapsed || !Takes(open)))
         {
-            (open.Backlog, memoryBytes) = (null, memoryBytes - backlog.MemoryBytes);
-            foreach ((FilePlace place, long offset, ReadOnlyMemory<byte> record) in Backlog.Read(backlog))
-            {
-                // Only the partition's own files count here, so that other partitions do not decide where they end.
-                if (!open.Files.TryGetValue(place, out OpenFile? file) && open.Files.Count >= connector.OpenFilesMax)
-                    await UploadAsync(partition, open, cancellation);
-                Keep(file ?? Open(open, place, StemOf(partition, place), offset), offset, record.Span);
-            }
-            backlog.Dispose();
+            await writer.WriteAsync(record.Origin, cancellation);
+            open = null;
         }
-        await UploadAsync(partition, open, cancellation);
-        partitions.Remove(partition);
-        context.RequestCommit();
+        open ??= files.Begin(record.Origin, new(record.Offset, timeMs, nowMs, names.KeyOf(stem, record.Offset, record.Offset, place.Part)));
+        files.Add(open, record.Offset, place, stem, encoder);
+        return open;
     }
 
-    private async Task UploadAsync(TopicPartition partition, OpenPartition open, CancellationToken cancellation)
+    private bool Takes(OpenPartition open)
     {
-        await uploads.FinishAsync(partition);
-        string digits = $"D{config.GetInt("filename.offset.zero.pad.width")}";
-        foreach (OpenFile file in open.Files.Values)
+        foreach (EncodedPart part in encoder.Parts)
         {
-            string last = connector.NamesLastOffset
-                ? config.GetString("file.delim") + file.LastOffset.ToString(digits, CultureInfo.InvariantCulture)
-                : "";
-            string key = file.Stem + file.FirstOffset.ToString(digits, CultureInfo.InvariantCulture) + last + format.Extension;
-            await uploads.AddAsync(partition, key, file.Count, format.Assemble(open.Schema, file.Runs()), cancellation);
+            if (!open.Takes(part.Part, part.Schema))
+                return false;
         }
-        Release(open);
-    }
-
-    private void Release(OpenPartition open)
-    {
-        foreach (OpenFile? file in open.Files.Values.Append(open.Backlog))
-        {
-            memoryBytes -= file?.MemoryBytes ?? 0;
-            file?.Dispose();
-        }
-        openFiles -= open.Files.Count;
-        open.Files.Clear();
+        return true;
     }
 }

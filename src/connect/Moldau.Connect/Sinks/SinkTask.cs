@@ -7,7 +7,8 @@ namespace Moldau.Connect.Sinks;
 /// <remarks>
 /// Calls do not overlap. A task says whose fault a failure is. For a fault of a record it calls <see cref="ISinkTaskContext.ReportAsync"/>
 /// and goes on. For a fault of the system it throws <see cref="RetriableException"/>: the worker commits what <see cref="PreCommitAsync"/>
-/// allows of the earlier batches, disposes the task, and starts a new instance from the committed offsets. Any other exception fails the task.
+/// allows of the earlier batches, disposes the task, and starts a new instance from the committed offsets. For a schema that
+/// does not fit the destination it throws <see cref="MismatchException"/>. Any other exception fails the task.
 /// </remarks>
 public abstract class SinkTask : IAsyncDisposable
 {
@@ -43,21 +44,4 @@ public abstract class SinkTask : IAsyncDisposable
         GC.SuppressFinalize(this);
         return default;
     }
-}
-
-/// <summary>Represents the worker, as a sink task sees it.</summary>
-public interface ISinkTaskContext : ITaskContext
-{
-    /// <summary>
-    /// Reports a record that the other system will never take. It must be one of those that <see cref="SinkTask.PutAsync"/> is handling. With
-    /// <c>errors.tolerance=all</c> the record is logged or sent to the dead letter topic before its offset is committed, and the task goes on.
-    /// </summary>
-    /// <exception cref="ConnectException">Errors are not tolerated. The task lets this exception pass.</exception>
-    ValueTask ReportAsync(SinkRecord record, DataException fault, CancellationToken cancellation);
-
-    /// <summary>Makes the worker commit after the current call, instead of at the end of <c>offset.flush.interval.ms</c>.</summary>
-    void RequestCommit();
-
-    /// <summary>Makes the worker continue a partition of this task at an offset, for a sink that keeps its offsets in the other system.</summary>
-    void Seek(TopicPartition partition, long offset);
 }

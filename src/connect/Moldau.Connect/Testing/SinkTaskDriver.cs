@@ -11,49 +11,63 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     : TaskDriver(plugins, config),
         ISinkTaskContext
 {
+    private static readonly SinkTopic DefaultTopic = new(new Uuid(1, 1), Partitions: 1);
+
     private readonly bool isTolerant = "all".Equals(
         config.GetValueOrDefault("errors.tolerance")?.Trim(),
         StringComparison.OrdinalIgnoreCase
     );
-    private readonly HashSet<TopicPartition> open = [];
+    private readonly Dictionary<TopicPartition, SinkAssignment> open = [];
+    private readonly Dictionary<TopicPartition, string?> notes = [];
     private readonly Dictionary<TopicPartition, long> positions = [];
-    private readonly Dictionary<TopicPartition, long> committed = [];
     private readonly Dictionary<TopicPartition, long> seeks = [];
+    private readonly Dictionary<(string Topic, Uuid Id), int> firstPartitions = [];
+    private readonly HashSet<(TopicPartition, long)> skippedInBatch = [];
     private readonly List<(SinkRecord, DataException)> deadLetters = [];
     private SinkTask? task;
     private bool isCommitRequested;
 
+    /// <inheritdoc/>
+    public string GroupId => $"connect-{ConnectorName}";
+
+    /// <summary>Gets the commits of the group. Two drivers may share them, and a test resets offsets by changing them.</summary>
+    public IDictionary<TopicPartition, SinkCommit> Commits { get; init; } = new Dictionary<TopicPartition, SinkCommit>();
+
+    /// <summary>Gets the topics by name. A topic that is missing here has one partition, and always the same id.</summary>
+    public IDictionary<string, SinkTopic> Topics { get; } = new Dictionary<string, SinkTopic>();
+
+    /// <summary>Gets or sets whether the group refuses commits, as it does for a task whose partitions have moved.</summary>
+    public bool IsFenced { get; set; }
+
     /// <summary>Gets the committed offsets.</summary>
-    public IReadOnlyDictionary<TopicPartition, long> Offsets => committed;
+    public IReadOnlyDictionary<TopicPartition, long> Offsets =>
+        Commits.ToDictionary(static each => each.Key, static each => each.Value.Offset);
 
     /// <summary>Gets the records that a transformation or the task has rejected, if errors are tolerated.</summary>
     public IReadOnlyList<(SinkRecord Record, DataException Fault)> DeadLetters => deadLetters;
 
     /// <summary>
     /// Transforms records and passes them to the task as one batch, after opening their partitions. Records before an offset that the task has
-    /// sought are left out. A commit follows if the task requests one.
+    /// sought are left out. A commit follows if the task requests one, and before a <see cref="MismatchException"/> is passed on.
     /// </summary>
     public async Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation = default)
     {
-        if (records.Select(static record => record.Origin).Where(open.Add).ToArray() is [_, ..] assigned)
-            await Started(task).OpenAsync(assigned, cancellation);
+        await OpenAsync([.. records.Select(static record => record.Origin).Except(open.Keys)], cancellation);
         SinkRecord[] read = [.. records.Where(record => record.Offset >= seeks.GetValueOrDefault(record.Origin))];
-        List<SinkRecord> batch = [];
-        foreach (SinkRecord record in read)
+        skippedInBatch.Clear();
+        try
         {
-            try
-            {
-                if (Transformations.Apply(record) is { } transformed)
-                    batch.Add(transformed);
-            }
-            catch (DataException fault)
-            {
-                await ReportAsync(record, fault, cancellation);
-            }
+            await Started(task).PutAsync(await TransformAsync(read, cancellation), cancellation);
         }
-        await Started(task).PutAsync(batch, cancellation);
-        foreach (SinkRecord record in read)
-            positions[record.Origin] = record.Offset + 1;
+        catch (MismatchException mismatch)
+        {
+            SinkRecord stray = mismatch.Record;
+            Advance(read.TakeWhile(record => (record.Origin, record.Offset) != (stray.Origin, stray.Offset)));
+            positions[stray.Origin] = stray.Offset;
+            await CommitAsync(cancellation);
+            throw;
+        }
+        Advance(read);
         if (isCommitRequested)
             await CommitAsync(cancellation);
     }
@@ -62,8 +76,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
         isCommitRequested = false;
-        foreach ((TopicPartition partition, long offset) in await Started(task).PreCommitAsync(positions.ToDictionary(), cancellation))
-            committed[partition] = offset;
+        IReadOnlyDictionary<TopicPartition, long> durable = await Started(task).PreCommitAsync(positions.ToDictionary(), cancellation);
+        if (!IsFenced)
+            Store(durable);
     }
 
     /// <summary>Commits, and then takes a partition from the task, as a rebalance does.</summary>
@@ -77,11 +92,16 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     }
 
     /// <inheritdoc/>
-    public ValueTask ReportAsync(SinkRecord record, DataException fault, CancellationToken cancellation)
+    public ValueTask ReportAsync(SinkRecord record, DataException fault, CancellationToken cancellation) =>
+        isTolerant
+            ? SkipAsync(record, fault, cancellation)
+            : throw new ConnectException($"the record at offset {record.Offset} of {record.Origin} has failed: {fault.Message}", fault);
+
+    /// <inheritdoc/>
+    public ValueTask SkipAsync(SinkRecord record, DataException fault, CancellationToken cancellation)
     {
-        if (!isTolerant)
-            throw new ConnectException($"the record at offset {record.Offset} of {record.Origin} has failed: {fault.Message}", fault);
-        deadLetters.Add((record, fault));
+        if (skippedInBatch.Add((record.Origin, record.Offset)))
+            deadLetters.Add((record, fault));
         return default;
     }
 
@@ -90,6 +110,22 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
 
     /// <inheritdoc/>
     public void Seek(TopicPartition partition, long offset) => seeks[partition] = positions[partition] = offset;
+
+    ValueTask ISinkTaskContext.FlushDeadLettersAsync(CancellationToken cancellation) => default;
+
+    ValueTask ISinkTaskContext.CommitAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellation)
+    {
+        if (IsFenced)
+            throw new RetriableException("the group refuses the commit");
+        Store(offsets);
+        return default;
+    }
+
+    void ISinkTaskContext.SetNote(TopicPartition partition, string? note) => notes[partition] = note;
+
+    SinkAssignment ISinkTaskContext.AssignmentOf(TopicPartition partition) => open[partition];
+
+    ValueTask<SinkTopic> ISinkTaskContext.DescribeTopicAsync(string topic, CancellationToken cancellation) => new(TopicOf(topic));
 
     private protected override ValueTask StartTaskAsync(ConnectConfig taskConfig, CancellationToken cancellation)
     {
@@ -103,5 +139,53 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
         positions.Clear();
         seeks.Clear();
         return Interlocked.Exchange(ref task, null)?.DisposeAsync() ?? default;
+    }
+
+    private SinkTopic TopicOf(string name) => Topics.TryGetValue(name, out SinkTopic? topic) ? topic : DefaultTopic;
+
+    private async Task OpenAsync(TopicPartition[] assigned, CancellationToken cancellation)
+    {
+        foreach (TopicPartition partition in assigned)
+        {
+            SinkTopic topic = TopicOf(partition.Topic);
+            if (!Commits.Keys.Any(committed => committed.Topic == partition.Topic))
+                firstPartitions.Remove((partition.Topic, topic.Id));
+            firstPartitions.TryAdd((partition.Topic, topic.Id), topic.Partitions);
+            Commits.TryGetValue(partition, out SinkCommit? commit);
+            open[partition] = new(topic, firstPartitions[(partition.Topic, topic.Id)], commit);
+            notes[partition] = commit?.Note;
+        }
+        if (assigned.Length > 0)
+            await Started(task).OpenAsync(assigned, cancellation);
+    }
+
+    private async Task<List<SinkRecord>> TransformAsync(SinkRecord[] records, CancellationToken cancellation)
+    {
+        List<SinkRecord> batch = [];
+        foreach (SinkRecord record in records)
+        {
+            try
+            {
+                if (Transformations.Apply(record) is { } transformed)
+                    batch.Add(transformed);
+            }
+            catch (DataException fault)
+            {
+                await ReportAsync(record, fault, cancellation);
+            }
+        }
+        return batch;
+    }
+
+    private void Advance(IEnumerable<SinkRecord> handled)
+    {
+        foreach (SinkRecord record in handled)
+            positions[record.Origin] = record.Offset + 1;
+    }
+
+    private void Store(IReadOnlyDictionary<TopicPartition, long> offsets)
+    {
+        foreach ((TopicPartition partition, long offset) in offsets)
+            Commits[partition] = new(offset, notes.GetValueOrDefault(partition));
     }
 }
