@@ -159,7 +159,7 @@ internal sealed class Site
             .Load(null, [.. all.Select(static each => KeyValuePair.Create(each.Key, each.Value))])
             .Options;
         // Only the host of the service declares its key.
-        foreach ((string key, string value) in settings.Where(static each => each.Key == Hosting.Sources.AllowedSecrets.Key))
+        foreach ((string key, string value) in settings.Where(static each => each.Key == Service.Sources.AllowedSecrets.Key))
             options = options with { Values = NodeOptions.Parse([.. options.FileValues(), new(key, value)]).Values };
         SimulatedProcess process = Hosts[id - 1].Start();
         BrokerNode node = nodes[id - 1] = new BrokerNode(

@@ -45,7 +45,7 @@ public sealed class SourcePropertyTests
     public void Properties_are_refused_by_the_tool_and_the_coordinator_without_quoting_a_secret(string text, string reason)
     {
         MirrorDefinition definition = new("m", "old:9092", ["*"]) { SourceConfig = Parse(text), Schemas = new("https://registry.example") };
-        foreach (Action check in (Action[])[() => Prepare(text), () => Hosting.Coordinating.DefinitionRules.Check(definition)])
+        foreach (Action check in (Action[])[() => Prepare(text), () => Service.Coordinating.DefinitionRules.Check(definition)])
         {
             string message = Assert.Throws<MirrorException>(check).Message;
             Assert.Contains(reason, message, StringComparison.Ordinal);

@@ -362,8 +362,11 @@ public sealed class OtherHistorySpreadTests
         return doubts;
     }
 
-    private static void PoseAsKafka(IRequest request) =>
-        ((BrokerRegistrationRequest)request).Features.RemoveAll(static each => each.Name == FeatureCatalog.MoldauVersion);
+    private static void PoseAsKafka(IRequest request)
+    {
+        var registration = (BrokerRegistrationRequest)request;
+        registration.Features = [.. registration.Features.Where(static each => each.Name != FeatureCatalog.MoldauVersion)];
+    }
 
     private static void TamperWithReplicaReads(OperatedCluster cluster, Action<FetchResponse.PartitionData> change) =>
         cluster.Tamper(
