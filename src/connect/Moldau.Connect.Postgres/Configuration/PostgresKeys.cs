@@ -1,3 +1,5 @@
+using Moldau.Client;
+
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Declares the keys of Debezium 3.7, and those that it has removed since 1.9.</summary>
@@ -132,7 +134,12 @@ internal static class PostgresKeys
                 "kafka-signal",
                 "The group at whose offsets a new connector begins to read it."
             )
-            .Open(SignalSettings.ClientPrefix);
+            .Include(Client, SignalSettings.ClientPrefix);
+
+    private static ConfigDef Client =>
+        KafkaProperties.Names.Aggregate(new ConfigDef(), static (keys, name) =>
+            keys.Define(name, SignalSettings.TypeOf(name), null, "A property of the consumer of signals.")
+        );
 
     private static ConfigDef Values =>
         new ConfigDef()

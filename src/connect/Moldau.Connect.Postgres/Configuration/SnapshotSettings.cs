@@ -1,3 +1,5 @@
+using Moldau.Client;
+
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Represents the keys that decide when the rows of tables are read, and which.</summary>
@@ -75,7 +77,10 @@ internal sealed class SignalSettings
             Table = config.Text("signal.data.collection")?.Replace("\"", "", StringComparison.Ordinal);
         if (!channels.Contains("kafka"))
             return;
-        Dictionary<string, string> client = new(config.WithPrefix(ClientPrefix));
+        // A client would also apply the properties of librdkafka, whose files the worker does not check against its allowed paths.
+        Dictionary<string, string> client = new(
+            config.WithPrefix(ClientPrefix).Where(static entry => KafkaProperties.Names.Contains(entry.Key))
+        );
         client.TryAdd("group.id", config.GetString("signal.kafka.groupId"));
         if (config.Text(ServersKey) is { } servers)
             client.TryAdd("bootstrap.servers", servers);
@@ -89,6 +94,12 @@ internal sealed class SignalSettings
 
     /// <summary>Gets the topic of signals; null if that channel is off.</summary>
     public SignalTopic? Topic { get; }
+
+    /// <summary>Returns the type of a property of the consumer.</summary>
+    public static ConfigType TypeOf(string property) =>
+        Array.Exists(["password", "secret", "jaas.config", "keystore.key"], part => property.Contains(part, StringComparison.Ordinal))
+            ? ConfigType.Password
+            : ConfigType.String;
 
     public bool IsSignalTable(string name) => string.Equals(name, Table, StringComparison.OrdinalIgnoreCase);
 }
