@@ -10,15 +10,6 @@ internal static class Amounts
     /// <summary>The binary units of sizes, from the smallest.</summary>
     public const string SizeUnits = "KMGTP";
 
-    private static readonly (string Unit, long Ms)[] TimeUnits =
-    [
-        ("ms", 1),
-        ("s", 1000),
-        ("m", 60_000),
-        ("h", 3_600_000),
-        ("d", 86_400_000),
-    ];
-
     /// <summary>Parses a number with an optional unit: 1000000, 500K, 50M, 50MiB, 1.5G.</summary>
     public static bool TryParseSize(string text, out long bytes)
     {
@@ -29,13 +20,12 @@ internal static class Amounts
         return TryScale(unit >= 0 ? number[..^1] : number, Math.Pow(1024, unit + 1), out bytes);
     }
 
-    /// <summary>Parses a number with a unit: 500ms, 90s, 15m, 12h, 7d.</summary>
+    /// <summary>Parses a <see cref="DurationText"/> into milliseconds.</summary>
     public static bool TryParseDuration(string text, out long ms)
     {
-        ms = 0;
-        string trimmed = text.Trim();
-        return Array.Find(TimeUnits, each => trimmed.EndsWith(each.Unit, StringComparison.Ordinal)) is { Ms: > 0 } found
-            && TryScale(trimmed[..^found.Unit.Length], found.Ms, out ms);
+        bool isValid = DurationText.TryParse(text.Trim(), out TimeSpan duration);
+        ms = (long)duration.TotalMilliseconds;
+        return isValid;
     }
 
     /// <summary>Returns the value of a config in bytes or milliseconds if it has a unit that fits the key; otherwise null.</summary>

@@ -98,7 +98,7 @@ internal sealed class UserKind : ResourceKind
             }
             select new PlanStep([change], () => planner.Admin.ScramUsers.DeleteAsync(each.User, each.Mechanism, planner.Cancellation))
             {
-                Request = new CredentialDeleted(each.User),
+                Request = new CredentialsDeleted(credentials),
             };
     }
 

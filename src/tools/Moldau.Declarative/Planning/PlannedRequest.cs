@@ -24,4 +24,4 @@ internal sealed record AclsDeleted(IReadOnlyList<AclEntry> Entries) : PlannedReq
 
 internal sealed record PasswordSet(string User, bool IsNew) : PlannedRequest;
 
-internal sealed record CredentialDeleted(string User) : PlannedRequest;
+internal sealed record CredentialsDeleted(IReadOnlyList<ScramUser> Credentials) : PlannedRequest;

@@ -26,11 +26,19 @@ internal static class PlanCheck
                     AclsAdded added => AclCheck.OfEffectAsync(check, added.Entries, deletedAcls),
                     AclsDeleted deleted => AclCheck.BeforeDeletionAsync(check, () => Task.FromResult(deleted.Entries)),
                     PasswordSet password => password.IsNew ? Task.CompletedTask : LiveClients.WarnOfPasswordAsync(check, password.User),
-                    CredentialDeleted deleted => LiveClients.WarnOfDeletedUsersAsync(check, [deleted.User]),
+                    CredentialsDeleted deleted => OfDeletionAsync(check, deleted.Credentials, newUsers),
                 }
             );
         }
     }
+
+    private static Task OfDeletionAsync(ChangeCheck check, IReadOnlyList<ScramUser> deleted, HashSet<string> newUsers) =>
+        check.RunAsync("which users remain", async () =>
+        {
+            IReadOnlyList<ScramUser> stored = await check.Cluster.Admin.ScramUsers.ListAsync(check.Cluster.Cancellation);
+            IEnumerable<ScramUser> added = newUsers.Select(static user => new ScramUser(user, "", 0));
+            await UserCheck.BeforeDeletionAsync(check, stored.Concat(added), deleted);
+        });
 
     private static Task OfCreationAsync(ChangeCheck check, IReadOnlyList<NewTopic> topics)
     {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Moldau.Declarative;
 
 namespace Moldau.Operations.Formats;
 

@@ -1,4 +1,5 @@
 using System.Xml;
+using Moldau.Declarative;
 using Moldau.Protocol;
 using Moldau.Schemas.Text;
 

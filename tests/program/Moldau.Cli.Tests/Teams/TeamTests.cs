@@ -39,7 +39,7 @@ public sealed class TeamTests
 
         await cluster.ApplyAsync(Billing, Examples[1]);
         Assert.Equal(["No changes."], (await cluster.ApplyAsync(Billing, Examples[1], "--check")).Lines);
-        Finished plan = await cluster.ApplyAsync(Billing, "topics: {billing.invoices: {configs: {retention.ms: 20d}}}");
+        Finished plan = await cluster.ApplyAsync(Billing, "topics: {billing.invoices: {configs: {retention.ms: 2w6d}}}");
         Assert.Contains("    retention.ms: 1209600000 -> 1728000000", plan.Lines);
         plan = await cluster.ApplyAsync(Billing, "topics: {billing.invoices: {}}", "--dry-run");
         Assert.Contains("    retention.ms: 1728000000 -> 604800000", plan.Lines);

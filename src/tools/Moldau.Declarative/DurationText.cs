@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Moldau.Operations.Formats;
+namespace Moldau.Declarative;
 
 /// <summary>Parses durations with units: <c>500ms</c>, <c>90s</c>, <c>1h30m</c>, <c>3d</c>, <c>2w</c>.</summary>
 internal static partial class DurationText
