@@ -70,6 +70,17 @@ public sealed class DebeziumSinkTests(PostgresFixture postgres) : PostgresTests(
         Assert.Equal(["(1)"], await Rows(Copy));
     }
 
+    [Fact]
+    public async Task The_truncation_of_one_shard_leaves_the_table_that_all_share()
+    {
+        await Sql($"CREATE TABLE {Copy} (id int, __dbz__physicalTableIdentifier text); INSERT INTO {Copy} VALUES (1, 'other')");
+        await using SinkTaskDriver sink = await Debezium("truncate.enabled=true").Started();
+
+        await Assert.ThrowsAsync<MismatchException>(() => sink.PutAsync([Change(0, "t")]));
+
+        Assert.Equal(["(1,other)"], await Rows(Copy));
+    }
+
     private static SinkRecord Change(long offset, string operation, int? id = null, string? item = null) =>
         new(Orders, offset)
         {

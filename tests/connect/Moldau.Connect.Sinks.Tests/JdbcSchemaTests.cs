@@ -51,6 +51,22 @@ public sealed class JdbcSchemaTests(PostgresFixture postgres) : PostgresTests(po
     }
 
     [Fact]
+    public async Task An_added_column_fills_old_rows_with_a_constant_default_but_not_with_a_stand_in()
+    {
+        Schema added = Schema.Struct(
+            ("id", Schema.Int32),
+            ("state", Schema.String with { DefaultValue = "new" }),
+            ("at", Schema.Timestamp with { DefaultValue = new Instant(0) }),
+            ("uid", Schema.String with { Name = "io.debezium.data.Uuid", DefaultValue = $"{Guid.Empty}" })
+        );
+        await using SinkTaskDriver sink = await Sink().Started();
+
+        await sink.PutAsync([OrderAt(0, 1, "a"), Record(1, new Struct(added, [2, "x", new Instant(1), $"{Guid.AllBitsSet}"]))]);
+
+        Assert.Equal("(1,a,new,,)", (await Rows())[0]);
+    }
+
+    [Fact]
     public async Task A_required_column_that_a_trigger_fills_needs_no_field()
     {
         await Sql(

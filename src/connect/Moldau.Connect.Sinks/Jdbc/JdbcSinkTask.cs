@@ -14,6 +14,9 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
 {
     private const int CachedLayoutsMax = 1000;
 
+    // The field that ByLogicalTableRouter adds to the keys of the tables that it merges.
+    private const string ShardColumn = "__dbz__physicalTableIdentifier";
+
     private readonly Dictionary<RowShape, RowLayout> layouts = new(ReferenceEqualityComparer.Instance);
     private ISinkTaskContext context = null!;
     private JdbcSettings settings = null!;
@@ -126,6 +129,11 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
             if (shape.Action == RowAction.Truncate)
                 await RequireOnePartitionAsync(record, cancellation);
             Table table = await catalog.GetAsync(shape.Table, cancellation);
+            if (shape.Action == RowAction.Truncate && table.Find(ShardColumn) is not null)
+                throw new MismatchException(
+                    record,
+                    $"it truncates one of several tables that share {table.Name}. Delete that table's rows there"
+                );
             // There is nothing to remove from a table that a later record will create.
             if (!table.Exists && shape.Action != RowAction.Write && settings.CreatesTables)
                 return null;

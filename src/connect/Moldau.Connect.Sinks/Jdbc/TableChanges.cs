@@ -95,8 +95,17 @@ internal sealed class TableChanges(JdbcSettings settings)
     {
         ColumnType type = FieldTypes.NewColumn(field.Schema);
         string definition = $"{Identifier(field.Name)} {type.Name}";
-        if (field.Schema.DefaultValue is not { } value)
+        if (field.Schema.DefaultValue is not { } value || IsStandIn(value, type))
             return definition;
         return $"{definition} DEFAULT {Literal(new CellWriter(field.Schema, type, settings.Zone).Write(value).Text)}";
     }
+
+    // Debezium gives defaults such as now() and gen_random_uuid() the zero of their type. It must not fill the rows that a table has.
+    private static bool IsStandIn(object value, ColumnType type) =>
+        (type.IsTemporal || type.Name == "uuid")
+        && value switch
+        {
+            string text => !text.Replace("1970-01-01", "", StringComparison.Ordinal).AsSpan().ContainsAnyExcept("0-:.TZ"),
+            _ => value is 0 or 0L or Instant { UnixMs: 0 },
+        };
 }
