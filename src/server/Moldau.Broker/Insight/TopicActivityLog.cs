@@ -6,7 +6,7 @@ using Moldau.Storage.Checkpoints;
 namespace Moldau.Broker.Insight;
 
 /// <summary>Represents when clients have used a topic on this broker, in milliseconds since 1970.</summary>
-/// <param name="SinceMs">When the broker has begun to watch the topic.</param>
+/// <param name="SinceMs">Since when the broker has had a replica of the topic; 0 if it has none.</param>
 /// <param name="WrittenMs">The last write; 0 for none.</param>
 /// <param name="ReadMs">The last read; 0 for none.</param>
 internal readonly record struct TopicTimes(long SinceMs, long WrittenMs, long ReadMs);
@@ -22,10 +22,11 @@ internal sealed class TopicActivityLog
     private readonly Dictionary<Uuid, TopicTimes> times = [];
     private Dictionary<Uuid, TopicTimes> saved = [];
 
-    /// <summary>Gets whether a topic is new to the file, or has been used long after its saved times.</summary>
+    /// <summary>Gets whether a topic is new to the file, has come or gone, or has been used long after its saved times.</summary>
     public bool IsSaveDue =>
         times.Any(each =>
             !saved.TryGetValue(each.Key, out TopicTimes known)
+            || each.Value.SinceMs != known.SinceMs
             || each.Value.WrittenMs - known.WrittenMs > UnsavedMsMax
             || each.Value.ReadMs - known.ReadMs > UnsavedMsMax
         );
@@ -49,17 +50,21 @@ internal sealed class TopicActivityLog
         return log;
     }
 
-    /// <summary>Returns the times of a topic, which is watched from now on if it is new.</summary>
-    public TopicTimes Watch(Uuid topic, long nowMs)
+    /// <summary>Returns the times of a topic.</summary>
+    public TopicTimes Of(Uuid topic) => times.GetValueOrDefault(topic);
+
+    /// <summary>Notes whether the broker has a replica of a topic. Without one it does not see the clients.</summary>
+    public void Watch(Uuid topic, long nowMs, bool hasReplica)
     {
-        times.TryAdd(topic, new TopicTimes(nowMs, 0, 0));
-        return times[topic];
+        TopicTimes known = Of(topic);
+        if (hasReplica != (known.SinceMs > 0))
+            times[topic] = known with { SinceMs = hasReplica ? nowMs : 0 };
     }
 
     /// <summary>Notes that clients have just written or read a topic.</summary>
     public void Used(Uuid topic, long nowMs, bool isWritten, bool isRead)
     {
-        TopicTimes known = Watch(topic, nowMs);
+        TopicTimes known = Of(topic);
         times[topic] = known with { WrittenMs = isWritten ? nowMs : known.WrittenMs, ReadMs = isRead ? nowMs : known.ReadMs };
     }
 

@@ -66,7 +66,7 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
             OutPerSecond = rate.BytesOut,
             BytesIn = total.BytesIn,
             BytesOut = total.BytesOut,
-            WatchedSinceMs = times.SinceMs,
+            WatchedSinceMs = times.SinceMs > 0 ? times.SinceMs : window.NowMs,
             WrittenMs = times.WrittenMs > 0 ? times.WrittenMs : null,
             ReadMs = times.ReadMs > 0 ? times.ReadMs : null,
         };

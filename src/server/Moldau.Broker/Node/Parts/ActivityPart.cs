@@ -50,8 +50,7 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
         lock (gate)
         {
             Sample(image, log!);
-            long nowMs = NowMs;
-            return image.Topics.Ids.Values.ToDictionary(static id => id, id => log!.Watch(id, nowMs));
+            return image.Topics.Ids.Values.ToDictionary(static id => id, log!.Of);
         }
     }
 
@@ -74,8 +73,8 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
     private void Sample(MetadataImage image, TopicActivityLog into)
     {
         long nowMs = NowMs;
-        foreach (Uuid id in image.Topics.Ids.Values)
-            into.Watch(id, nowMs);
+        foreach (TopicImage each in image.Topics.All)
+            into.Watch(each.Id, nowMs, each.Partitions.Values.Any(partition => partition.Replicas.Contains(node.Options.NodeId)));
         foreach (HostedPartition partition in storage.Partitions.All)
         {
             RecordFlow added = partition.Traffic.Flow.Plus(partition.Traffic.EarlierFlow, -1);
