@@ -13,6 +13,9 @@ internal sealed class AvroCheck(AvroSchema schema) : DataCheck(schema.FullName)
     /// <inheritdoc/>
     protected override string? Check(ReadOnlySpan<byte> data, SchemaBudget budget)
     {
+        // Serializers write a value of the schema "bytes" as it is, without a length.
+        if (root.Type == AvroType.Bytes)
+            return null;
         var walk = new AvroWalk(data, budget.Left);
         bool isValid = walk.Read(root, depth: 0) && walk.End();
         budget.Spend(walk.Steps);

@@ -19,6 +19,7 @@ public sealed class DataCheckTests
     [InlineData(Order, "01020441", "address.city at byte 3: the value ends too early")]
     [InlineData(Order, "010202FF", "address.city at byte 4: a string is not UTF-8")]
     [InlineData(Order, "010000", "byte 2: more bytes follow the value")]
+    [InlineData("\"bytes\"", "68656C6C6F", null)]
     [InlineData("\"int\"", "8080808020", "more than 32 bits")]
     [InlineData("""{"type":"array","items":"int"}""", "01020200", null)]
     [InlineData("""{"type":"array","items":"int"}""", "01040200", "the size that it states")]
