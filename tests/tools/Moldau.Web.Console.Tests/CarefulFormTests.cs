@@ -43,6 +43,41 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     }
 
     [Fact]
+    public async Task A_deleted_config_is_judged_and_read_back_as_the_default_of_its_policy()
+    {
+        string topic = await FillAsync();
+        await Admin.Configs.AlterAsync(
+            new(ConfigResourceType.Broker, ""),
+            [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, "default.retention.ms=3600000")],
+            validateOnly: false,
+            Cancellation
+        );
+        (string, string)[] form = [("topic", topic), ("setting", "retention.ms")];
+        await Browser.ActAsync("set-topic", [.. form, ("value", "30d")]);
+
+        string asked = (await Browser.ProposeAsync("set-topic", form)).Page,
+            done = (await Browser.ActAsync("set-topic", form)).Page;
+
+        Assert.Contains("retention.ms=3600000 deletes about 6 of the 10 records", asked, StringComparison.Ordinal);
+        Assert.Contains("is 3600000, the default of its policy", PageText.Outcome(done), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_record_is_not_copied_if_another_one_has_taken_its_offset()
+    {
+        string topic = await FillAsync(),
+            action = PageText.FormAt(await Browser.PageAsync($"record?topic={topic}&partition=0&offset=0"), "copy-record");
+        await Browser.ActAsync("delete-topic", ("topic", topic), ("confirmed", topic));
+        await scene.Cluster.Kafka.CreateTopicAsync(topic);
+        await scene.Cluster.Kafka.ProduceAsync(topic, "1", "another order");
+
+        (HttpStatusCode status, string page) = await Browser.ActAsync(action, ("target", topic));
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("has another record at this offset", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_retention_that_deletes_nothing_needs_no_consent_and_consent_covers_only_its_value()
     {
         string topic = await FillAsync();

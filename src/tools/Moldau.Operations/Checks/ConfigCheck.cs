@@ -4,6 +4,8 @@ using Moldau.Client.Clusters;
 using Moldau.Declarative.Kinds;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
+using PolicyKeys = Moldau.Metadata.Configuration.PolicyKeys;
+using TopicPolicies = Moldau.Metadata.Policies.TopicPolicies;
 
 namespace Moldau.Operations.Checks;
 
@@ -39,6 +41,15 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
                 await CheckBrokersAsync(resource, changes);
         });
 
+    /// <summary>Returns the defaults of a topic's policy, to which its deleted configs return; none if it has no policy.</summary>
+    public static async Task<IReadOnlyDictionary<string, string>> PolicyDefaultsAsync(IClusterAccess cluster, string topic)
+    {
+        var configs = await cluster.Admin.Configs.DescribeTopicsAsync([topic], [PolicyKeys.Stem], cluster.Cancellation);
+        if (Find(configs.GetValueOrDefault(topic) ?? [], PolicyKeys.Stem)?.Value?.Split(": ", 2) is [var name, var text])
+            return TopicPolicies.Read(name, text).Defaults;
+        return new Dictionary<string, string>();
+    }
+
     private async Task WarnOfUnsetAsync(ConfigResource resource, IReadOnlyList<ConfigChange> changes)
     {
         IReadOnlyList<ConfigEntry> present = await cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation);
@@ -64,9 +75,13 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
         IReadOnlyList<ConfigEntry> defaults = [];
         if (RetentionKeys.Any(Inherits) && (await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation)).Brokers is [var first, ..])
             defaults = await BrokerSettings.EntriesAsync(cluster, first.Id);
+        IReadOnlyDictionary<string, string>? ofPolicy = RetentionKeys.Any(Inherits)
+            ? await PolicyDefaultsAsync(cluster, resource.Name)
+            : null;
+        string? DefaultOf(string key) =>
+            ofPolicy?.GetValueOrDefault(key) ?? RetentionRisks.DefaultOf(key, defaults, ConfigSource.DynamicBroker);
         string? Before(string key) => Find(present, key)?.Value;
-        string? After(string key) =>
-            Inherits(key) ? RetentionRisks.DefaultOf(key, defaults, ConfigSource.DynamicBroker) : Find(changes, key)?.Value ?? Before(key);
+        string? After(string key) => Inherits(key) ? DefaultOf(key) : Find(changes, key)?.Value ?? Before(key);
         await WarnOfRetentionAsync([ChangeOf(resource.Name, [new Effect(Before, After)])]);
     }
 

@@ -91,11 +91,18 @@ internal static class ConfigActions
         {
             entry = (await DescribeAsync(cluster, resource)).FirstOrDefault(each => each.Name == key);
             bool isOwn = entry?.Source == ConfigCheck.SourceOf(resource);
-            return value is null ? !isOwn : isOwn && (entry!.Value is null || IsSame(entry.Value, value));
+            if (value is not null)
+                return isOwn && (entry!.Value is null || IsSame(entry.Value, value));
+            if (!isOwn || resource.Type != ConfigResourceType.Topic)
+                return !isOwn;
+            // The controller stores the default of a policy on the topic.
+            return (await ConfigCheck.PolicyDefaultsAsync(cluster, resource.Name)).TryGetValue(key, out string? ofPolicy)
+                && IsSame(entry!.Value ?? "", ofPolicy);
         });
         if (!outcome.IsConfirmed || entry is not { IsSensitive: false, Value: { } shown })
             return outcome;
-        return outcome with { Text = $"{key} of {owner} is {shown}{(value is null ? ", which it inherits" : "")}." };
+        string origin = entry.Source == ConfigCheck.SourceOf(resource) ? ", the default of its policy" : ", which it inherits";
+        return outcome with { Text = $"{key} of {owner} is {shown}{(value is null ? origin : "")}." };
     }
 
     private static Task<IReadOnlyList<ConfigEntry>> DescribeAsync(IClusterAccess cluster, ConfigResource resource) =>

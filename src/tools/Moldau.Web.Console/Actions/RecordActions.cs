@@ -78,6 +78,7 @@ internal static class RecordActions
             Field.Subject("topic", "Topic"),
             Field.Subject("partition", "Partition"),
             Field.Subject("offset", "Offset"),
+            Field.Subject("timestamp"),
             new("target", "To topic")
             {
                 IsRequired = true,
@@ -130,6 +131,9 @@ internal static class RecordActions
     private static async Task<Outcome> CopyAsync(FormRequest form)
     {
         (ConsumedRecord record, _) = await RecordPage.FindAsync(form, form.Cluster);
+        // A topic that was created again has another record at the offset.
+        if (form["timestamp"] is { Length: > 0 } shown && shown != $"{record.TimestampMs}")
+            throw new PageException(409, $"{record.Partition} has another record at this offset than the page has shown. Reload the page.");
         var letter = new DeadLetter(record);
         if (letter.Incompleteness is { } refusal)
             throw new PageException(409, refusal);

@@ -21,6 +21,7 @@ internal static class RecordCopyForm
             ("topic", record.Partition.Topic),
             ("partition", $"{record.Partition.Partition}"),
             ("offset", $"{record.Offset}"),
+            ("timestamp", $"{record.TimestampMs}"),
             ("target", origin ?? record.Partition.Topic)
         )
         {
