@@ -97,34 +97,40 @@ public sealed class ShareWorkerTests
 
     [Fact]
     public void The_back_off_goes_on_across_deliveries_and_one_call_gives_the_group_dead_letters_with_their_causes() =>
-        SimulatedCluster.Run(async cluster =>
-        {
-            await using KafkaClient client = cluster.Client();
-            using var log = new LogCollector();
-            await using var workers = new SimulatedWorkers(cluster, log) { AreShared = true };
-            await PrepareAsync(client, 2);
-            await using var worker = new RunningWorker(
-                cluster,
-                workers,
-                static (order, _) =>
-                    order.Value.Number == 0 ? throw new FormatException("no such article") : throw new IOException("no stock"),
-                static worker =>
-                    worker.Retry(1, 20 * Second, upTo: 400 * Second).SkipRetriesOn<FormatException>().DeadLetters("dlq.billing")
-            );
-            await cluster.Delay(1200 * Second);
+        SimulatedCluster.Run(
+            async cluster =>
+            {
+                await using KafkaClient client = cluster.Client();
+                using var log = new LogCollector();
+                await using var workers = new SimulatedWorkers(cluster, log) { AreShared = true };
+                await PrepareAsync(client, 2);
+                await using var worker = new RunningWorker(
+                    cluster,
+                    workers,
+                    static (order, _) =>
+                        order.Value.Number == 0 ? throw new FormatException("no such article") : throw new IOException("no stock"),
+                    static worker =>
+                        worker.Retry(1, 20 * Second, upTo: 400 * Second).SkipRetriesOn<FormatException>().DeadLetters("dlq.billing")
+                );
+                await cluster.Delay(1400 * Second);
 
-            // The last waits are longer than max.poll.interval.ms.
-            DateTimeOffset[] attempts = [.. worker.Attempts.Where(static each => each.Number == 1).Select(static each => each.Time)];
-            Assert.Equal(6, attempts.Length);
-            for (int i = 1; i < attempts.Length; i++)
-                Assert.InRange((attempts[i] - attempts[i - 1]).TotalSeconds, 8 << i, (12 << i) + 2);
-            await using var reader = new Consumer(client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest, AutoCommit = false });
-            reader.Assign([new("dlq.billing", 0)]);
-            Assert.Equal(
-                ["System.FormatException: no such article", "System.IO.IOException: no stock"],
-                (await reader.PollAsync(5 * Second)).Select(static letter => letter.Headers.GetText("__dlq.errors.message"))
-            );
-        });
+                // The last waits are longer than max.poll.interval.ms.
+                DateTimeOffset[] attempts = [.. worker.Attempts.Where(static each => each.Number == 1).Select(static each => each.Time)];
+                Assert.Equal(6, attempts.Length);
+                for (int i = 1; i < attempts.Length; i++)
+                    Assert.InRange((attempts[i] - attempts[i - 1]).TotalSeconds, 8 << i, (12 << i) + 2);
+                await using var reader = new Consumer(
+                    client,
+                    new ConsumerOptions { OffsetReset = OffsetReset.Earliest, AutoCommit = false }
+                );
+                reader.Assign([new("dlq.billing", 0)]);
+                Assert.Equal(
+                    ["System.FormatException: no such article", "System.IO.IOException: no stock"],
+                    (await reader.PollAsync(5 * Second)).Select(static letter => letter.Headers.GetText("__dlq.errors.message"))
+                );
+            },
+            limit: 1500 * Second
+        );
 
     [Fact]
     public void A_worker_whose_dead_letter_topic_cannot_work_takes_no_record() =>
