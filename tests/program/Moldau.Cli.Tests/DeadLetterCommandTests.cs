@@ -136,6 +136,16 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task Receipts_that_would_expire_stop_a_redrive()
+    {
+        await RunAsync($"topic create {jobs} {dead}.redriven --partitions 1");
+        await WriteLettersAsync([Letter("job", "__dlq", jobs)]);
+        Finished run = await cli.RunAsync("dlq", "redrive", dead, "--origin", jobs);
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("receipts would expire", run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Produce_writes_schedules_for_a_time_that_is_clear()
     {
         string[] produce = ["produce", "reminders", "--schedules", jobs, "--key", "k", "--key-as-id", "--at"];

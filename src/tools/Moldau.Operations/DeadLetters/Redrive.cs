@@ -16,6 +16,9 @@ namespace Moldau.Operations.DeadLetters;
 /// </remarks>
 internal sealed class Redrive : IAsyncDisposable
 {
+    private const string Policy = "cleanup.policy",
+        Compact = "compact";
+
     private const int TransactionRecordsMax = 500,
         TransactionBytesMax = 4 * 1024 * 1024;
 
@@ -149,16 +152,38 @@ internal sealed class Redrive : IAsyncDisposable
             is [{ Error: ErrorCode.UnknownTopicOrPartition }]
         )
         {
-            var compacted = new NewTopic(receipts.Topic, 1) { Configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact" } };
+            var compacted = new NewTopic(receipts.Topic, 1) { Configs = new Dictionary<string, string> { [Policy] = Compact } };
             TopicCreation created = (await cluster.Admin.Topics.CreateAsync([compacted], cancellation: cluster.Cancellation))[0];
             if (created.Error != ErrorCode.TopicAlreadyExists)
                 created.ThrowIfFailed();
+        }
+        else if (await FindPolicyAsync() is { } policy and not Compact)
+        {
+            throw new UsageException(
+                $"topic '{receipts.Topic}' has {Policy}={policy}, so that receipts would expire, and their dead letters be sent again. "
+                    + $"Run 'moldau topic alter {receipts.Topic} -c {Policy}={Compact}' first"
+            );
         }
 
         await (await producer.BeginTransactionAsync(cancellation: cluster.Cancellation)).DisposeAsync();
         await receipts.AddAsync(
             await TopicExtent.OfAsync(cluster, [new TopicPartition(receipts.Topic, 0)], IsolationLevel.ReadUncommitted)
         );
+    }
+
+    // Returns null if the user may not read it, or the broker has not heard of the topic yet.
+    private async Task<string?> FindPolicyAsync()
+    {
+        try
+        {
+            var resource = new ConfigResource(ConfigResourceType.Topic, receipts.Topic);
+            IReadOnlyList<ConfigEntry> configs = await cluster.Admin.Configs.DescribeAsync(resource, cancellation: cluster.Cancellation);
+            return configs.FirstOrDefault(static each => each.Name == Policy)?.Value;
+        }
+        catch (KafkaException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
     }
 
     private async ValueTask<bool> IsOpenAsync(DeadLetter letter)
