@@ -18,12 +18,14 @@ internal sealed class SessionAuditor
 
     private readonly SimulatedWorld world;
     private readonly string host;
+    private readonly BrokerNode node;
     private readonly FetchReader reader;
 
     private SessionAuditor(SimulatedWorld world, string host, BrokerNode node)
     {
         this.world = world;
         this.host = host;
+        this.node = node;
         reader = new FetchReader(
             new PartitionFinder(node.Part<StoragePart>().Partitions, node.Context.Metadata, node.Context.Options.NodeId)
         );
@@ -48,6 +50,9 @@ internal sealed class SessionAuditor
 
     private void Check(FetchSession session, FetchOrigin origin)
     {
+        // A node that halts freezes its logs without waking anybody, and then closes its connections.
+        if (node.Failure is not null)
+            return;
         foreach (FetchTarget target in session.Targets)
         {
             if (target.IsIdle && FindNews(target, origin) is { } news)
