@@ -124,6 +124,22 @@ public sealed class WireTests
     }
 
     [Fact]
+    public void Small_batches_do_not_repeat_within_the_window_of_LZ4()
+    {
+        BatchTemplate sent = BatchTemplate.OfBytes(2048, 200);
+        var frame = new ProduceFrame(Topic, -1, sent);
+        byte[] request = [.. frame.Bytes];
+        HashSet<string> seen = [];
+
+        for (int i = 0; i < 100; i++)
+        {
+            frame.Vary(request);
+            new BatchCheck(sent).Arrived(0, 0, sent.Count, frame.BatchOf(request), 0);
+            Assert.True(seen.Add(Convert.ToHexString(frame.BatchOf(request))));
+        }
+    }
+
+    [Fact]
     public void Batches_have_the_sizes_that_were_asked_for()
     {
         BatchTemplate big = BatchTemplate.OfBytes(256 * 1024, 1024);

@@ -53,10 +53,14 @@ internal sealed class KeyedCell()
     private static int Write(IProducer<int, byte[]> producer, string topic, TimeSpan time)
     {
         var message = new Message<int, byte[]> { Value = new byte[RecordBytes] };
+        // The journal would compress one repeated value to almost nothing.
+        byte[] noise = new byte[1024 * 1024];
+        new Random(RecordBytes).NextBytes(noise);
         for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < time; )
         {
             try
             {
+                noise.AsSpan(message.Key % (noise.Length / RecordBytes) * RecordBytes, RecordBytes).CopyTo(message.Value);
                 producer.Produce(topic, message);
                 message.Key++;
             }

@@ -3,18 +3,32 @@ using Moldau.Protocol.Compression;
 
 namespace Moldau.Load.Compare.Wire;
 
-/// <summary>One record batch, encoded once and sent again and again.</summary>
+/// <summary>
+/// One record batch, encoded once and sent again and again. A small batch of random values has variants with other values, which are sent
+/// in turn: the journal would compress the repetitions of one batch to almost nothing.
+/// </summary>
 internal sealed class BatchTemplate
 {
-    private BatchTemplate(byte[] bytes, int count) => (Bytes, Count) = (bytes, count);
+    // LZ4 finds repetitions within this distance.
+    private const int WindowBytes = 64 * 1024;
 
-    public byte[] Bytes { get; }
+    private readonly Dictionary<long, byte[]> byEnd;
+
+    private BatchTemplate(List<byte[]> variants, int count)
+    {
+        Variants = variants;
+        Count = count;
+        byEnd = variants.ToDictionary(static variant => EndOf(variant));
+    }
+
+    /// <summary>Gets the first of the <see cref="Variants"/>.</summary>
+    public byte[] Bytes => Variants[0];
+
+    /// <summary>Gets the batches, which have the same size.</summary>
+    public IReadOnlyList<byte[]> Variants { get; }
 
     /// <summary>Records in it.</summary>
     public int Count { get; }
-
-    /// <summary>The records as they travel: what must come back as it was.</summary>
-    public ReadOnlySpan<byte> Records => Bytes.AsSpan(RecordBatchLayout.HeaderBytes);
 
     /// <summary>A batch of as many records as fit.</summary>
     /// <param name="batchBytes">Its size, before compression.</param>
@@ -35,6 +49,13 @@ internal sealed class BatchTemplate
     public static BatchTemplate OfKeys(int count, int recordBytes) =>
         Build(recordBytes, CompressionType.None, builder => builder.Count < count, number => BitConverter.GetBytes(number));
 
+    /// <summary>Returns whether a batch has the records of one of the <see cref="Variants"/>.</summary>
+    public bool HasRecordsOf(ReadOnlySpan<byte> batch) =>
+        byEnd.TryGetValue(EndOf(batch), out byte[]? sent)
+        && batch[RecordBatchLayout.HeaderBytes..].SequenceEqual(sent.AsSpan(RecordBatchLayout.HeaderBytes));
+
+    private static long EndOf(ReadOnlySpan<byte> batch) => BitConverter.ToInt64(batch[^sizeof(long)..]);
+
     private static Func<RecordBatchBuilder, bool> UpTo(int batchBytes, int recordBytes) =>
         builder => builder.Count == 0 || builder.SizeInBytes + recordBytes + 12 <= batchBytes;
 
@@ -47,16 +68,27 @@ internal sealed class BatchTemplate
     )
     {
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        using var builder = new RecordBatchBuilder(new RecordBatchOptions { Compression = compression });
+        bool isNoise = compression == CompressionType.None && !isText;
         // The same bytes in every run and for either broker.
         var random = new Random(recordBytes);
-        while (hasRoom(builder))
-            builder.Append(
-                now,
-                key?.Invoke(builder.Count),
-                compression == CompressionType.None && !isText ? Noise(random, recordBytes) : Text(random, builder.Count, recordBytes)
-            );
-        return new BatchTemplate(builder.BuildArray(), builder.Count);
+        (byte[] first, int count) = BuildOne();
+        List<byte[]> variants = [first];
+        bool varies = isNoise && recordBytes >= sizeof(long) && first.Length < WindowBytes;
+        while (varies && variants.Count * first.Length < 4 * WindowBytes)
+            variants.Add(BuildOne().Bytes);
+        return new BatchTemplate(variants, count);
+
+        (byte[] Bytes, int Count) BuildOne()
+        {
+            using var builder = new RecordBatchBuilder(new RecordBatchOptions { Compression = compression });
+            while (hasRoom(builder))
+            {
+                byte[] value = isNoise ? Noise(random, recordBytes) : Text(random, builder.Count, recordBytes);
+                builder.Append(now, key?.Invoke(builder.Count), value);
+            }
+
+            return (builder.BuildArray(), builder.Count);
+        }
     }
 
     private static byte[] Noise(Random random, int length)

@@ -30,7 +30,7 @@ internal sealed class BatchCheck(BatchTemplate sent) : IArrivals
     {
         if (!RecordBatch.IsValid(batch))
             throw new LostRecordsException($"partition {partition}: the batch at {baseOffset} has a wrong checksum");
-        if (count != sent.Count || !batch[RecordBatchLayout.HeaderBytes..].SequenceEqual(sent.Records))
+        if (count != sent.Count || !sent.HasRecordsOf(batch))
             throw new LostRecordsException($"partition {partition}: the batch at {baseOffset} is not what was sent");
     }
 }

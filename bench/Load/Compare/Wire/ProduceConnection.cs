@@ -48,6 +48,7 @@ internal sealed class ProduceConnection(
             (dueOf[slot], partitionOf[slot]) = (due, partitions[turn]);
             Span<byte> request = Output.AsSpan(copy * length, length);
             frame.Patch(request, (int)requests, partitions[turn]);
+            frame.Vary(request);
             if (producer != null)
             {
                 frame.PatchProducer(request, producer, sequences[turn]);

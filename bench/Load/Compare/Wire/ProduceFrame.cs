@@ -21,6 +21,8 @@ internal sealed class ProduceFrame
     private readonly int partitionAt;
     private readonly int batchAt;
     private readonly int batchBytes;
+    private readonly IReadOnlyList<byte[]> variants;
+    private int nextVariant;
 
     public ProduceFrame(Uuid topicId, short acks, BatchTemplate batch)
     {
@@ -36,6 +38,7 @@ internal sealed class ProduceFrame
         partitionAt = EncodedRequest.Find(Bytes, PartitionMark);
         batchAt = Bytes.AsSpan().IndexOf(batch.Bytes);
         batchBytes = batch.Bytes.Length;
+        variants = batch.Variants;
         Count = batch.Count;
         Invariant.That(batchAt > 0 && Bytes.Length > withoutRecords);
     }
@@ -56,6 +59,15 @@ internal sealed class ProduceFrame
     {
         BinaryPrimitives.WriteInt32BigEndian(frame[EncodedRequest.CorrelationIdAt..], correlationId);
         BinaryPrimitives.WriteInt32BigEndian(frame[partitionAt..], partition);
+    }
+
+    /// <summary>Gives a copy of the frame the next of the <see cref="BatchTemplate.Variants"/>. Not thread-safe.</summary>
+    public void Vary(Span<byte> frame)
+    {
+        if (variants.Count == 1)
+            return;
+        variants[nextVariant].CopyTo(frame[batchAt..]);
+        nextVariant = (nextVariant + 1) % variants.Count;
     }
 
     /// <summary>Marks its batch as the next one of an idempotent producer, and computes its checksum anew.</summary>
