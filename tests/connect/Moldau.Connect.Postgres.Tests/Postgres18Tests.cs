@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Moldau.Processes;
-using Npgsql;
 using static Moldau.Connect.Postgres.Tests.Capture;
 
 namespace Moldau.Connect.Postgres.Tests;
@@ -69,12 +68,11 @@ public sealed class Postgres18Tests
         await capture.StartAsync();
         Assert.Equal("r1", await capture.DrainBriefAsync());
         const string isSynchronized = "SELECT count(*) = 1 FROM pg_replication_slots WHERE synced AND NOT temporary";
-        // The copy of the slot is temporary, and ends with its session, until the primary's slot has caught up with it.
-        await using NpgsqlConnection session = await onStandby.ConnectAsync();
-        await using NpgsqlCommand synchronize = new("SELECT pg_sync_replication_slots()", session) { AllResultTypesAreUnknown = true };
+        await onStandby.SqlAsync("ALTER SYSTEM SET sync_replication_slots = on");
+        await onStandby.SqlAsync("SELECT pg_reload_conf()");
+        // The copy of the slot is temporary until the primary's slot has caught up with it.
         while (await onStandby.SqlAsync(isSynchronized) != "t")
         {
-            await synchronize.ExecuteNonQueryAsync(Token);
             await capture.SqlAsync("SELECT pg_log_standby_snapshot()");
             await capture.DrainAsync();
         }

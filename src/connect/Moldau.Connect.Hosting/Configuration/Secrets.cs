@@ -11,6 +11,8 @@ internal sealed partial class Secrets
 {
     // Shorter values, such as a provider's "1", would garble the text and protect nothing.
     private const int LengthMin = 3;
+    private const string Hidden = "[hidden]";
+    private const string BeforeSalt = ".with.salt.";
 
     private readonly string[] values;
 
@@ -22,6 +24,10 @@ internal sealed partial class Secrets
 
     /// <summary>Returns whether the name of a key says that its value is secret.</summary>
     public static bool IsSecret(string key) => SecretName().IsMatch(key);
+
+    /// <summary>Returns the text of a problem, without the salt that its key may have.</summary>
+    public static string Describe(ConfigProblem problem) =>
+        (problem.Key.Split(BeforeSalt, 2) is [var mask, _] ? problem with { Key = mask + BeforeSalt + Hidden } : problem).ToString();
 
     /// <summary>Returns an instance that also hides passwords, what config providers have returned, and credentials within URLs.</summary>
     /// <param name="keys">The keys, of which some have the type of a password.</param>
@@ -35,13 +41,12 @@ internal sealed partial class Secrets
             select pair.Value.Trim(),
             .. from pair in resolved from Match match in Embedded().Matches(pair.Value) select match.Groups["secret"].Value,
             // The salt of a mask is the end of its key.
-            .. from key in resolved.Keys from salt in key.Split(".with.salt.", 2).Skip(1) select salt,
+            .. from key in resolved.Keys from salt in key.Split(BeforeSalt, 2).Skip(1) select salt,
         ]);
 
     /// <summary>Returns a text without the secrets.</summary>
     public string Hide(string text)
     {
-        const string Hidden = "[hidden]";
         foreach (string secret in values)
         {
             // Only whole words: hiding a part of a known word would give the secret away.

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Moldau.Client.Producing;
 using Moldau.Connect.Configuration;
+using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Running;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Web;
@@ -147,12 +148,12 @@ internal sealed class ConnectorChanges(Herder herder, ConnectorViews views, Plug
     private async Task<string[]> CheckAsync(Properties config, RestCall call)
     {
         IReadOnlyList<ConfigProblem> problems = (await plugins.CheckAsync(config, call.Cancellation)).Problems;
-        return problems.Where(static problem => !problem.IsWarning).ToArray() is [_, ..] errors
+        return problems.Where(static problem => !problem.IsWarning).Select(Secrets.Describe).ToArray() is [_, ..] errors
             ? throw new PageException(
                 400,
-                $"Connector configuration is invalid and contains the following {errors.Length} error(s):\n{string.Join('\n', errors.AsEnumerable())}"
+                $"Connector configuration is invalid and contains the following {errors.Length} error(s):\n{string.Join('\n', errors)}"
             )
-            : [.. problems.Select(static problem => problem.ToString())];
+            : [.. problems.Select(Secrets.Describe)];
     }
 
     private RestReply Written(string name, Properties config, ConnectorEntry? before, string[] warnings) =>

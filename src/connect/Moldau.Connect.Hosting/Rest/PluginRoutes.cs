@@ -66,7 +66,7 @@ internal sealed class PluginRoutes(Worker worker)
             ["groups"] = JsonText.ArrayOf([Group]),
             ["configs"] = JsonText.ArrayOf(names.Select((key, order) => Entry(settings, key, order, errors[key]))),
         };
-        return RestReply.Of(result).WithWarnings(problems.Where(static each => each.IsWarning).Select(static each => each.ToString()));
+        return RestReply.Of(result).WithWarnings(problems.Where(static each => each.IsWarning).Select(Secrets.Describe));
     }
 
     /// <summary>Returns the errors and warnings of a configuration, without its secrets.</summary>

@@ -51,16 +51,23 @@ internal sealed class Reselection
         if (key.Length == 0 || !key.All(table.KeyTexts.ContainsKey))
             return Fail(wanted, "the change has no key");
         string name = $"{Database.Identifier(layout.Target.Schema)}.{Database.Identifier(layout.Target.Name)}";
+        string from = layout.Target.IsPartitioned ? name : $"ONLY {name}";
         string condition = string.Join(" AND ", key.Select(cell => $"{NameOf(cell)} = {Database.Literal(table.KeyTexts[cell])}"));
         try
         {
-            string query = $"SELECT {string.Join(", ", wanted.Select(NameOf))} FROM {name} WHERE {condition} LIMIT 2";
+            string query = $"SELECT {string.Join(", ", wanted.Select(NameOf))} FROM {from} WHERE {condition} LIMIT 2";
             return await database.QueryAsync(query, cancellation) is [var row]
                 ? row
                 : Fail(wanted, "its key does not find one row any more");
         }
         catch (PostgresException failure) when (Database.ConcernsStatement(failure))
         {
+            // Unlike after a change of the row, no later record brings the value.
+            rules.Lose(
+                layout.FullName,
+                layout.Columns[wanted[0]].Name,
+                $"could not be read again for a change: {Database.TextOf(failure)}"
+            );
             return Fail(wanted, Database.TextOf(failure));
         }
     }

@@ -66,7 +66,7 @@ internal sealed partial class ColumnRuleSet
     private static object? Cut(object? value, int length) =>
         value switch
         {
-            string text when text.Length > length => text[..length],
+            string text when text.Length > length => text[..(length > 0 && char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)],
             byte[] bytes when bytes.Length > length => bytes[..length],
             _ => value,
         };

@@ -8,7 +8,9 @@ internal sealed record Target(long Oid, string Schema, string Name, IReadOnlyLis
 {
     public string FullName { get; } = $"{Schema}.{Name}";
 
-    public static Target Of(Table table) => new(table.Oid, table.Schema, table.Name, table.Aliases);
+    public bool IsPartitioned { get; init; }
+
+    public static Target Of(Table table) => new(table.Oid, table.Schema, table.Name, table.Aliases) { IsPartitioned = table.IsPartitioned };
 
     public bool IsSameAs(Target? other) =>
         other is not null && Oid == other.Oid && FullName == other.FullName && Aliases.SequenceEqual(other.Aliases);

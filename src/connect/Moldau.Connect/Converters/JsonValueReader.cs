@@ -158,7 +158,11 @@ internal sealed class JsonValueReader(bool replacesNull)
             next = field.Index + 1;
         }
         foreach (Field field in fields)
-            values[field.Index] ??= ReadValue(field.Schema, default, field.Name);
+        {
+            // A field that is written as null is not missing.
+            if (values[field.Index] is null && (field.Schema.DefaultValue is null || !json.TryGetProperty(field.Name, out _)))
+                values[field.Index] = ReadValue(field.Schema, default, field.Name);
+        }
         return new(schema, values);
     }
 
