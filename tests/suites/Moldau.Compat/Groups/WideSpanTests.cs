@@ -61,7 +61,9 @@ public sealed class WideSpanTests
     {
         await WriteAsync(client, 1, token);
         Assert.Equal([.. Open, Behind], (await ReadAsync(client, Open.Length + 1, static _ => Acknowledgement.Accept, token)).Order());
-        Assert.Equal(Behind + 1, Assert.Single(await client.Admin.ShareGroups.OffsetsAsync(Name, cancellation: token)).StartOffset);
+        // Kafka stores a new start only with the next acknowledgement.
+        ShareGroupOffset position = Assert.Single(await client.Admin.ShareGroups.OffsetsAsync(Name, cancellation: token));
+        Assert.InRange(position.StartOffset, Behind, Behind + 1);
     }
 
     private static Acknowledgement OutcomeOf(long offset) =>

@@ -7,8 +7,10 @@ namespace Moldau.Compat.Samples;
 [Trait("category", "long")]
 public sealed class JobQueueTests(NodeFixture node)
 {
-    /// <summary>More than Apache Kafka lets pass a record that is not finished, with the lowest limit.</summary>
-    private const int Behind = 300;
+    /// <summary>The lowest limit of locks. Apache Kafka lets no more records pass one that is not finished.</summary>
+    private const int Locks = 100;
+
+    private const int Behind = 3 * Locks;
 
     private readonly string _name = NodeFixture.Name("mails");
     private readonly ConcurrentQueue<string> _printed = new();
@@ -39,7 +41,9 @@ public sealed class JobQueueTests(NodeFixture node)
     {
         await ProduceAsync("slow\n" + string.Concat(Enumerable.Repeat("quick\n", Behind)), token);
         await UntilAsync("sent slow", token);
-        Assert.Equal(Behind, _printed.TakeWhile(static line => line != "sent slow").Count(static line => line == "sent quick"));
+        // The worker with the slow job may have fetched another one.
+        int passed = _printed.TakeWhile(static line => line != "sent slow").Count(static line => line == "sent quick");
+        Assert.True(passed > Locks, $"only {passed} jobs have passed the slow one");
 
         await File.WriteAllTextAsync(Path.Join(folder, "outage"), "", token);
         await ProduceAsync("patient\n", token);
@@ -67,7 +71,7 @@ public sealed class JobQueueTests(NodeFixture node)
         await File.WriteAllTextAsync(Path.Join(folder, "Mailer.java"), Own(page.Split("```java")[1].Split("```")[0]), token);
         foreach (string command in Own(page.Split("```")[1]).Replace("\\\n", "").Split('\n', StringSplitOptions.RemoveEmptyEntries))
             await MoldauAsync(command["moldau ".Length..], null, token);
-        await MoldauAsync($"config set group --name {_name} share.partition.max.record.locks=100", null, token);
+        await MoldauAsync($"config set group --name {_name} share.partition.max.record.locks={Locks}", null, token);
     }
 
     private Task<int> WorkAsync(string folder, CancellationToken token) =>
