@@ -85,7 +85,7 @@ public sealed partial class GoldenTests(Servers servers)
         string[] actual = [.. Serialize(compared, capture.Config).Select(line => Excuse(line, version, name))];
         string[] expected =
         [
-            .. Recorded.Value[name].Where(record => !IsCopyInRoot(record)).Select(record => Excuse(Line(record), version, name)),
+            .. Recorded.Value[name].Where(record => !IsSecondCopy(record)).Select(record => Excuse(Line(record), version, name)),
         ];
         Assert.NotEmpty(expected);
         string[] differences = [.. expected.Zip(actual, Difference).OfType<string>().Distinct().Take(8)];
@@ -127,9 +127,9 @@ public sealed partial class GoldenTests(Servers servers)
             select $"transforms.{alias}.replace.null.with.default=true",
         ];
 
-    // Debezium's snapshot also writes the rows of partitions to the topic of their root, which gets none of their changes.
-    private static bool IsCopyInRoot(JsonNode record) =>
-        (string?)record["case"] != "masks" && $"{record["topic"]}".EndsWith(".parts", StringComparison.Ordinal);
+    // Debezium's snapshot writes the rows of a partition to its topic and to that of its root, though only one gets their changes.
+    private static bool IsSecondCopy(JsonNode record) =>
+        $"{record["topic"]}".EndsWith((string?)record["case"] == "masks" ? ".parts_low" : ".parts", StringComparison.Ordinal);
 
     private static string Read(string file) =>
         File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "golden", file)).ReplaceLineEndings("\n");
@@ -181,6 +181,8 @@ public sealed partial class GoldenTests(Servers servers)
     {
         // decoderbufs sends 0 for a NULL of the type money.
         line = name == "default_decoder" ? NoMoney().Replace(line, "") : line;
+        // Debezium sends a masked column in the clear once it is renamed. Here the table's new columns are withheld.
+        line = name == "masks" ? NewColumns().Replace(line, "") : line;
         return Excused
             .Where(entry => entry.Versions.Contains(version, StringComparison.Ordinal))
             .Aggregate(line, static (text, entry) => Regex.Replace(text, entry.Pattern, ""));
@@ -196,4 +198,7 @@ public sealed partial class GoldenTests(Servers servers)
 
     [GeneratedRegex("""(?<="c_money":)(null|"AA==")""")]
     private static partial Regex NoMoney();
+
+    [GeneratedRegex(""",\{[^{]+"field":"(field_name|deleted_at)"\}|,"(field_name|deleted_at)":\w+""")]
+    private static partial Regex NewColumns();
 }

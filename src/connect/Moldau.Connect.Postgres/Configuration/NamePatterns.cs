@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Moldau.Connect.Java;
 
@@ -6,6 +7,8 @@ namespace Moldau.Connect.Postgres;
 /// <summary>Represents Debezium's lists of regular expressions. Each must match a whole name, in any letter case.</summary>
 internal sealed partial class NamePatterns
 {
+    private static readonly SearchValues<char> Operators = SearchValues.Create(@"\[](){}*+?|^$");
+
     private readonly (string Text, JavaRegex Regex)[] patterns;
 
     /// <exception cref="ConfigException">An expression is invalid.</exception>
@@ -23,7 +26,7 @@ internal sealed partial class NamePatterns
     public IEnumerable<string> Literals =>
         patterns
             .Select(static pattern => pattern.Text.Replace(@"\.", ".", StringComparison.Ordinal))
-            .Where(static text => !text.AsSpan().ContainsAny(@"\[](){}*+?|^$"));
+            .Where(static text => !text.AsSpan().ContainsAny(Operators));
 
     /// <summary>Returns the place of the first expression that matches, or -1.</summary>
     public int IndexOf(string name) => Array.FindIndex(patterns, pattern => IsMatch(pattern.Regex, name));
