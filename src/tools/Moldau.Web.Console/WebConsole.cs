@@ -34,7 +34,7 @@ internal sealed class WebConsole : IAsyncDisposable
     private readonly WebServer server;
     private readonly Visitor everybody;
     private readonly LoginDesk? logins;
-    private readonly PageFailures failures;
+    private readonly FailureDesk failures;
     private readonly FormDesk forms;
     private readonly ConsoleOptions console;
 
@@ -53,7 +53,7 @@ internal sealed class WebConsole : IAsyncDisposable
         everybody = new Visitor(user: null, options, console, server.Scheduler, server.Stopping);
         if (address.Logins is not null)
             logins = new LoginDesk(address, options, console, server.Scheduler, PageStream.SendAsync, server.Stopping);
-        failures = new PageFailures(logger, server.Stopping);
+        failures = new FailureDesk(logger, server.Stopping);
         forms = new FormDesk(logins, console.Connect, failures, logger);
         server.Start();
     }

@@ -13,7 +13,7 @@ namespace Moldau.Web.Forms;
 /// <param name="connect">The Connect cluster; null for none.</param>
 /// <param name="failures">Explains failures.</param>
 /// <param name="logger">The log.</param>
-internal sealed class FormDesk(LoginDesk? logins, ConnectApi? connect, PageFailures failures, ILogger logger)
+internal sealed class FormDesk(LoginDesk? logins, ConnectApi? connect, FailureDesk failures, ILogger logger)
 {
     private const int FormBytes = 4 * 1024 * 1024;
 

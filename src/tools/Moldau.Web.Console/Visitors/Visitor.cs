@@ -57,7 +57,7 @@ internal sealed class Visitor : IClusterUser
         FormToken = Secret.New(scheduler);
         producer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing));
         formProducer = new Lazy<Producer>(() => new Producer(cluster.Client, Producing with { AllowTopicCreation = false }));
-        Submissions = new Submissions(scheduler);
+        Submissions = new SubmissionLog(scheduler);
     }
 
     /// <summary>Gets the name with which he has logged in; null where there are no logins.</summary>
@@ -88,7 +88,7 @@ internal sealed class Visitor : IClusterUser
     public Producer FormProducer => formProducer.Value;
 
     /// <summary>Gets the forms that he has sent.</summary>
-    public Submissions Submissions { get; }
+    public SubmissionLog Submissions { get; }
 
     /// <summary>Gets the connections of <see cref="PromptCluster"/> that his live tails keep between their polls.</summary>
     public TailConnections Tails { get; } = new();

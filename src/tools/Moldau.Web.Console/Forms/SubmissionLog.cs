@@ -7,7 +7,7 @@ namespace Moldau.Web.Forms;
 /// Remembers the latest forms of a visitor, so that one that arrives twice is carried out once, and the next page can show its outcome.
 /// Thread-safe.
 /// </summary>
-internal sealed class Submissions(IScheduler scheduler)
+internal sealed class SubmissionLog(IScheduler scheduler)
 {
     private const int KeptMax = 1000,
         IdLength = 16;

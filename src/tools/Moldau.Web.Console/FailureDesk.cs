@@ -16,7 +16,7 @@ internal sealed record PageFailure(int Status, string Message, string? Field = n
 /// <summary>Explains the exceptions of pages and forms to their reader.</summary>
 /// <param name="logger">Logs the faults of the console.</param>
 /// <param name="stopping">Cancelled when the console stops.</param>
-internal sealed class PageFailures(ILogger logger, CancellationToken stopping)
+internal sealed class FailureDesk(ILogger logger, CancellationToken stopping)
 {
     /// <summary>Returns the failure; null if the connection is closed.</summary>
     public PageFailure? Explain(Exception failure) =>
