@@ -35,7 +35,7 @@ internal sealed class TaskParts
 
     public RelationRouter Router { get; }
 
-    public ReadNotes Notes { get; } = new();
+    public ReadProgress Notes { get; } = new();
 
     public TableReport Report { get; }
 

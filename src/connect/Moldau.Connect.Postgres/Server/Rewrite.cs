@@ -20,7 +20,7 @@ internal enum Rewrite
 }
 
 /// <summary>Finds out why a table has a new file. Such statements change rows without a change in the stream.</summary>
-internal static class Rewrites
+internal static class RewriteProbe
 {
     private const int SampleRows = 1000;
 

@@ -104,11 +104,11 @@ internal sealed class Signals(TableWatch watch, ILogger logger)
             : throw new ConfigException("tables", $"'{name}' is not one of the captured tables: {Table.Names(watch.Survey.Captured)}");
     }
 
-    private async Task RunAsync(Func<Signal> read, string id, CancellationToken cancellation)
+    private async Task RunAsync(Func<Message> read, string id, CancellationToken cancellation)
     {
         try
         {
-            Signal signal = read();
+            Message signal = read();
             if (signal.Type == "execute-snapshot")
                 await watch.RefreshAsync(cancellation);
             Run(signal);
@@ -119,7 +119,7 @@ internal sealed class Signals(TableWatch watch, ILogger logger)
         }
     }
 
-    private void Run(Signal signal)
+    private void Run(Message signal)
     {
         switch (signal.Type)
         {
@@ -177,5 +177,5 @@ internal sealed class Signals(TableWatch watch, ILogger logger)
         States.State = States.State with { IsPaused = States.State is { IsPaused: true, Reads.IsEmpty: false } };
     }
 
-    private sealed record Signal(string Id, string Type, JsonNode? Data);
+    private sealed record Message(string Id, string Type, JsonNode? Data);
 }

@@ -18,7 +18,7 @@ internal sealed record StoreRecord(long Oid, long File, string[] Memberships)
 /// <summary>Represents the columns of a table that has masked or excluded ones, as they were while none of those was missing.</summary>
 /// <param name="Known">The names of all columns.</param>
 /// <param name="Hidden">The masked and excluded columns.</param>
-internal sealed record ColumnGuard(string[] Known, ColumnName[] Hidden);
+internal sealed record TrustedColumns(string[] Known, ColumnName[] Hidden);
 
 /// <summary>Represents what the connector knows of the table behind one name, and therefore of one topic. Causes are sentences.</summary>
 internal sealed record TableRecord(long Oid)
@@ -56,7 +56,7 @@ internal sealed record TableRecord(long Oid)
     /// <summary>Gets why columns are withheld, or null.</summary>
     public string? Withheld { get; init; }
 
-    public ColumnGuard? Guard { get; init; }
+    public TrustedColumns? Guard { get; init; }
 
     /// <summary>Gets the key as the stream has last had it, for a table whose replica identity does not tell.</summary>
     public string[]? Key { get; init; }

@@ -24,7 +24,7 @@ internal sealed class ColumnGuards(Settings settings, TableStates states)
     /// <param name="isTakeover">Whether an earlier connector has been sending the table, so that its present columns are trusted.</param>
     public string[] Check(Target table, IReadOnlyList<ColumnName> present, bool isTakeover = false)
     {
-        ColumnGuard? guard = states.Find(table.FullName)?.Guard;
+        TrustedColumns? guard = states.Find(table.FullName)?.Guard;
         ColumnName[] hidden = [.. present.Where(column => IsHidden(table, column.Name))];
         string[] missing = guard is null ? FindMisspelled(table, present) : FindMissing(table, guard, present);
         if (isTakeover)
@@ -51,14 +51,14 @@ internal sealed class ColumnGuards(Settings settings, TableStates states)
         if (lists.Length == 0)
             return [];
         string[] withheld = Check(table, [.. present.Select(static column => new ColumnName(column.Name, column.Number))]);
-        ColumnGuard? guard = states.Find(table.FullName)?.Guard;
+        TrustedColumns? guard = states.Find(table.FullName)?.Guard;
         if (guard is null || guard.Hidden.All(hidden => sent.Any(column => column.Name == hidden.Name)))
             return withheld;
         IEnumerable<string> former = sent.Where(static column => column.Number == 0).Select(static column => column.Name);
         return [.. withheld, .. former.Where(name => !guard.Known.Contains(name) && !IsHidden(table, name))];
     }
 
-    private static bool IsTrusted(ColumnGuard? guard, ColumnName column) =>
+    private static bool IsTrusted(TrustedColumns? guard, ColumnName column) =>
         guard is not null && guard.Known.Contains(column.Name) && !guard.Hidden.Any(hidden => hidden.Number == column.Number);
 
     private static string CauseOf(string[] missing, string[] withheld) =>
@@ -67,7 +67,7 @@ internal sealed class ColumnGuards(Settings settings, TableStates states)
 
     private bool IsHidden(Target table, string column) => lists.Any(list => list.MatchesColumn(table.Aliases, column));
 
-    private static string[] FindMissing(Target table, ColumnGuard guard, IReadOnlyList<ColumnName> present) =>
+    private static string[] FindMissing(Target table, TrustedColumns guard, IReadOnlyList<ColumnName> present) =>
         [
             .. from hidden in guard.Hidden
             where !present.Any(column => column.Name == hidden.Name && (hidden.Number == 0 || column.Number == hidden.Number))

@@ -95,7 +95,7 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
         else if (record.IsGone)
             states.MarkUnread(table.FullName, "The table is captured again.");
         // The columns of another table have other numbers.
-        ColumnGuard? guard =
+        TrustedColumns? guard =
             record.Oid == table.Oid || record.Guard is null
                 ? record.Guard
                 : record.Guard with

@@ -174,7 +174,7 @@ internal sealed class TableWatch
             newFiles.Remove(file);
             try
             {
-                Record(file, await Rewrites.ExplainAsync(database, file.Store, file.CheckedXid, cancellation));
+                Record(file, await RewriteProbe.ExplainAsync(database, file.Store, file.CheckedXid, cancellation));
             }
             catch (PostgresException failure)
                 when (failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable)
