@@ -46,12 +46,12 @@ public sealed class StateTypeTests
     public async Task A_comparer_that_an_operator_passes_stops_the_task_before_its_value_is_stored()
     {
         Comparer<long> best = Comparer<long>.Create(static (left, right) => right.CompareTo(left));
-        await RefusedAsync(score => new Scores(new SortedSet<long>([score], best)), "Forget<Scores>(\"Best\")");
+        await RefusedAsync(score => new Podium(new SortedSet<long>([score], best)), "Forget<Podium>(\"Best\")");
         await RefusedAsync(score => ImmutableSortedSet.Create(best, score), "Forget<ImmutableSortedSet<Int64>>(\"Comparer\")");
-        await RefusedAsync(score => new Dictionary<string, Scores[]> { ["a"] = [new(new SortedSet<long>([score], best))] }, "Scores.Best");
+        await RefusedAsync(score => new Dictionary<string, Podium[]> { ["a"] = [new(new SortedSet<long>([score], best))] }, "Podium.Best");
         await RefusedAsync(_ => new List<HashSet<string>> { new(StringComparer.OrdinalIgnoreCase) }, "the comparer of");
         // JSON reads the interface as a HashSet.
-        await RefusedAsync(score => new Scores(new SortedSet<long>([score])), "Scores.Best");
+        await RefusedAsync(score => new Podium(new SortedSet<long>([score])), "Podium.Best");
 
         static async Task RefusedAsync<T>(Func<long, T> create, string cause)
         {
@@ -64,12 +64,12 @@ public sealed class StateTypeTests
     [Fact]
     public async Task A_comparer_that_reads_back_or_has_a_waiver_is_stored()
     {
-        await StoredAsync(score => new Scores(new HashSet<long>([score])));
+        await StoredAsync(score => new Podium(new HashSet<long>([score])));
         await StoredAsync(score => new SortedDictionary<string, SortedSet<long>> { ["a"] = [score] });
         await StoredAsync<ICollection<string>>(_ => new HashSet<string>(["a"]));
         await StoredAsync<IEnumerable<string>>(_ => new SortedSet<string>(["a"], StringComparer.Ordinal));
         await StoredAsync(score => new Descending { score });
-        await StoredAsync(score => new Scores(new SortedSet<long>([score])), static app => app.Forget<Scores>("Best"));
+        await StoredAsync(score => new Podium(new SortedSet<long>([score])), static app => app.Forget<Podium>("Best"));
 
         static async Task StoredAsync<T>(Func<long, T> create, Action<TopologyBuilder>? declare = null)
         {
@@ -287,7 +287,7 @@ public sealed class StateTypeTests
 
     private sealed record Original(long Sum);
 
-    private sealed record Scores(ISet<long> Best);
+    private sealed record Podium(ISet<long> Best);
 
     private sealed class Descending() : SortedSet<long>(Comparer<long>.Create(static (left, right) => right.CompareTo(left)));
 
