@@ -35,7 +35,7 @@ internal sealed class TaskParts
 
     public RelationRouter Router { get; }
 
-    public ReadProgress Notes { get; } = new();
+    public ReadLedger Notes { get; } = new();
 
     public TableReport Report { get; }
 

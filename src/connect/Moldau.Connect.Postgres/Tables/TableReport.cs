@@ -1,7 +1,7 @@
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Tells the worker the state of each table, and logs each table that becomes incomplete. Not thread-safe.</summary>
-internal sealed class TableReport(Settings settings, ISourceTaskContext context, TableWatch watch, ReadProgress notes)
+internal sealed class TableReport(Settings settings, ISourceTaskContext context, TableWatch watch, ReadLedger notes)
 {
     private Dictionary<string, string?> logged = [];
     private (StoredState, Survey, int, bool)? basis;
@@ -106,7 +106,7 @@ internal sealed class TableReport(Settings settings, ISourceTaskContext context,
 internal sealed record ReadNote(string Text, bool IsFailure);
 
 /// <summary>Holds what snapshots have to say of their tables. It is not stored, because the next attempt finds it again.</summary>
-internal sealed class ReadProgress
+internal sealed class ReadLedger
 {
     private readonly Dictionary<string, ReadNote> notes = [];
 
