@@ -19,7 +19,7 @@ public static class Traits
     /// <summary>Marks a key that Kafka leaves out of its documentation.</summary>
     public static KeyTraits Internal(this KeyTraits traits) => traits with { IsInternal = true };
 
-    /// <summary>Marks a key of topics that Apache Kafka does not have.</summary>
+    /// <summary>Marks a key that Apache Kafka does not have, and that DescribeConfigs therefore lists only if it is set.</summary>
     public static KeyTraits Extension(this KeyTraits traits) => traits with { IsExtension = true };
 
     /// <summary>Sets the broker key that a group key falls back to.</summary>

@@ -144,9 +144,10 @@ public static class GroupConfigKeys
         60000,
         ConfigRule.AtLeast(0),
         Medium(
-            UpdateMode.ClusterWide,
-            "Longest wait of a record with `share.release.backoff.mode=exponential`, in milliseconds (KIP-1395)."
-        )
+                UpdateMode.ClusterWide,
+                "Longest wait of a record with `share.release.backoff.mode=exponential`, in milliseconds (KIP-1395)."
+            )
+            .Extension()
     );
 
     public static readonly ConfigKey<string?> ShareReleaseBackoffMode = Section.String(
@@ -154,9 +155,10 @@ public static class GroupConfigKeys
         "off",
         ConfigRule.OneOf("off", "fixed", "exponential"),
         Medium(
-            UpdateMode.ClusterWide,
-            "Whether a record that was released, or whose lock has expired, waits before its next delivery: not at all, for the same time, or twice as long after each delivery (KIP-1395)."
-        )
+                UpdateMode.ClusterWide,
+                "Whether a record that was released, or whose lock has expired, waits before its next delivery: not at all, for the same time, or twice as long after each delivery (KIP-1395)."
+            )
+            .Extension()
     );
 
     public static readonly ConfigKey<int> ShareReleaseBackoffMs = Section.Int(
@@ -164,9 +166,10 @@ public static class GroupConfigKeys
         1000,
         ConfigRule.AtLeast(0),
         Medium(
-            UpdateMode.ClusterWide,
-            "How long a record waits after its first delivery, in milliseconds, unless the back-off is off (KIP-1395)."
-        )
+                UpdateMode.ClusterWide,
+                "How long a record waits after its first delivery, in milliseconds, unless the back-off is off (KIP-1395)."
+            )
+            .Extension()
     );
 
     public static readonly ConfigKey<bool> ShareRenewAcknowledgeEnable = Section.Bool(

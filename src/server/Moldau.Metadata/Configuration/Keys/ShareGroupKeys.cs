@@ -158,6 +158,7 @@ public static class ShareGroupKeys
         900000,
         ConfigRule.AtLeast(0),
         Medium(ReadOnly, "Largest value that a group may set for `share.release.backoff.ms` and `share.release.backoff.max.ms` (KIP-1395).")
+            .Extension()
     );
 
     public static readonly ConfigKey<int> GroupShareSessionTimeoutMs = Section.Int(
