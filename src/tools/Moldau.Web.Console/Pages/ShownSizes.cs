@@ -29,9 +29,10 @@ internal static class ShownSizes
         ISet<int>? silent = null
     )
     {
+        silent ??= new HashSet<int>();
         Dictionary<(int, TopicPartition), long> replicas = await OfReplicasAsync(cluster, topics.SelectMany(ReplicasOf), silent);
         // Kafka's API needs a permission on the cluster, and Moldau's own report only one on the topic.
-        if (replicas.Count == 0 && topics.Count > 0 && silent is not { Count: > 0 })
+        if (replicas.Count == 0 && topics.Count > 0 && silent.Count == 0)
             return (await ClusterUsage.ReadAsync(cluster, topics, LongestWait)).Sizes();
         return topics
             .Where(topic => topic.Partitions.Count > 0 && ReplicasOf(topic).All(replicas.ContainsKey))
