@@ -440,8 +440,8 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
             Assert.Contains("<h2>Partitions</h2>", page, StringComparison.Ordinal);
             Assert.Contains("Produce record", page, StringComparison.Ordinal);
             Assert.Contains("DescribeConfigs", page, StringComparison.Ordinal);
-            Assert.Contains(ShownSizes.WhyUnknown, page, StringComparison.Ordinal);
-            Assert.Contains(ShownSizes.WhyUnknown, await eve.PageAsync("topics"), StringComparison.Ordinal);
+            // The size needs no permission on the cluster. On a busy machine it can be too late for the first pages.
+            await eve.UntilAsync("topics", static list => !list.Contains(ShownSizes.WhyUnknown, StringComparison.Ordinal));
             Assert.All(LoginNode.Secrets, secret => Assert.DoesNotContain(secret, page, StringComparison.Ordinal));
         }
         finally
