@@ -270,7 +270,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         }
     }
 
-    private static string ConsentIn(string plan) => Regex.Match(plan, @"Consent +(\w+)").Groups[1].Value;
+    private static string ConsentIn(string plan) => Regex.Match(plan, @"Consent +(\S+)").Groups[1].Value;
 
     private static void AssertFails(Finished run, int exitCode, string reason) =>
         Assert.True(run.ExitCode == exitCode && run.Errors.Contains(reason, StringComparison.Ordinal), $"{run}");
