@@ -11,11 +11,11 @@ public sealed class UsagePageTests
         await cluster.Kafka.CreateTopicAsync("billing.b");
         await cluster.Kafka.CreateTopicAsync("fraud.a");
 
-        string text = PageText.Of(await cluster.Browser.PageAsync("usage?team=billing"));
+        string[][] rows = PageText.Rows(await cluster.Browser.UntilAsync("usage?team=billing", "not since"));
 
-        Assert.Matches(@"billing\. – 2 0 3 0 bytes", text);
-        Assert.Matches(@"billing\.a – 2 .* not since \d{4}-", text);
-        Assert.DoesNotContain("fraud", text, StringComparison.Ordinal);
+        Assert.Equal("billing. billing.a billing.b", string.Join(' ', rows.Select(static row => row[0])));
+        Assert.Equal("2 0 3", string.Join(' ', rows[0][2..5]));
+        Assert.Equal("2", rows[1][2]);
     }
 
     [Fact]
