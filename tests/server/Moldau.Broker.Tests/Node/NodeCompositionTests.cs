@@ -27,6 +27,7 @@ public sealed class NodePartsTests
                 typeof(SuspensionPart),
                 typeof(RepairPart),
                 typeof(DelayMeter),
+                typeof(ActivityPart),
                 typeof(CoordinatorsPart),
                 typeof(TelemetryPart),
                 typeof(SharingPart),
