@@ -38,6 +38,8 @@ public sealed class PropertyEffectTests
         ("sasl.oauthbearer.client.credentials.client.id=a", Client, OAuth),
         ("sasl.oauthbearer.client.credentials.client.secret=a", Client, OAuth),
         ("request.timeout.ms=7", "client producer", null),
+        ("client.rack=a", "producer consumer share", null),
+        ("partitioner.rack.aware=true", Producer, "client.rack=a"),
         .. Of(
             Producer,
             "acks=1 compression.type=lz4 linger.ms=7 batch.size=7 max.request.size=7 buffer.memory=7 max.block.ms=7 delivery.timeout.ms=7",
@@ -54,7 +56,7 @@ public sealed class PropertyEffectTests
         ),
         .. Of(
             Consumers,
-            "group.id=a client.rack=a fetch.min.bytes=7 fetch.max.bytes=7 fetch.max.wait.ms=7 check.crcs=false max.poll.interval.ms=7",
+            "group.id=a fetch.min.bytes=7 fetch.max.bytes=7 fetch.max.wait.ms=7 check.crcs=false max.poll.interval.ms=7",
             "allow.auto.create.topics=false max.poll.records=7"
         ),
         .. Of(Share, "share.acquire.mode=record_limit share.acknowledgement.mode=explicit"),
