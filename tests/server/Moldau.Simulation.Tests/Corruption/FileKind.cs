@@ -74,7 +74,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("journal mark", @"\.moldau-journal\.cleaned|/moldau\.(replay-required|proven-ends|behind-hole[.\d]*)", Stake.Tails),
         new("damage list", @"/moldau\.damage", Stake.Pair, 3) { Pairs = ["damage"] },
         new("damage list copy", @"/moldau\.damage-copy", Stake.Pair) { Pairs = ["damage"] },
-        new("scrub progress", @"/moldau\.scrub"),
+        new("scrub progress or activity", @"/moldau(\.scrub|-activity)"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
         new(
