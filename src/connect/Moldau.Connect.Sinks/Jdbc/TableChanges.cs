@@ -1,3 +1,4 @@
+using System.Buffers;
 using Moldau.Connect.Sinks.Jdbc.Values;
 using static Moldau.Connect.Sinks.Jdbc.PostgresText;
 
@@ -11,6 +12,8 @@ internal sealed record Misfit(Table Table, string Cause, string? Statement = nul
 /// <summary>Explains each way in which a record and a table can differ, and finds the statement that follows the record.</summary>
 internal sealed class TableChanges(JdbcSettings settings)
 {
+    private static readonly SearchValues<char> ZerosAndSeparators = SearchValues.Create("0-:.TZ");
+
     /// <summary>Returns what a table lacks for the fields of a shape, or null.</summary>
     public Misfit? ForFields(Table table, RowShape shape)
     {
@@ -105,7 +108,7 @@ internal sealed class TableChanges(JdbcSettings settings)
         (type.IsTemporal || type.Name == "uuid")
         && value switch
         {
-            string text => !text.Replace("1970-01-01", "", StringComparison.Ordinal).AsSpan().ContainsAnyExcept("0-:.TZ"),
+            string text => !text.Replace("1970-01-01", "", StringComparison.Ordinal).AsSpan().ContainsAnyExcept(ZerosAndSeparators),
             _ => value is 0 or 0L or Instant { UnixMs: 0 },
         };
 }
