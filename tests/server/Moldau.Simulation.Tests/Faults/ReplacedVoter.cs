@@ -111,7 +111,8 @@ internal sealed class ReplacedVoter(FaultScenario run, bool isAhead, bool cutsPo
 
         run.World.Network.Heal();
         await cluster.PauseAsync(TimeSpan.FromSeconds(15));
-        foreach (int id in others)
+        // The new disk may have caught up at once, from a snapshot that the leader has just written.
+        foreach (int id in others.Where(id => cluster[id].Running?.Context.Metadata.Image.Topics.Find(Topic) is null))
             if (cluster[id].Running?.Part<QuorumPart>().Raft?.Status.LeaderId == id)
                 throw new BrokenPromiseException($"node {id} leads the quorum without the topic {Topic}");
         cluster.Launch(leader);
