@@ -156,7 +156,8 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
             }
             finally
             {
-                EndCheck(id);
+                lock (gate)
+                    checks.Remove(id);
             }
         }
     }
@@ -164,13 +165,6 @@ internal sealed class Logins<TUser>(ClientOptions options, UserFactory<TUser> cr
     // No request may be waiting for a check that fails. The next one begins another check, and reports its failure.
     private static async Task ObserveAsync(Task check) =>
         await check.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-
-    // Not in the finally block itself: there the trimmer removes the release of the lock (docs/design/requests.md#publishing).
-    private void EndCheck(string id)
-    {
-        lock (gate)
-            checks.Remove(id);
-    }
 
     // Does not wait for a place among the attempts, which strangers can occupy. There is at most one check for each login.
     private async Task<TUser> CheckAgainAsync(OpenLogin login)
