@@ -48,9 +48,6 @@ internal static class Machine
                 .FirstOrDefault()
             : null;
 
-    private static string Git(string repository, params string[] arguments)
-    {
-        using Process git = Process.Start(new ProcessStartInfo("git", ["-C", repository, .. arguments]) { RedirectStandardOutput = true })!;
-        return git.StandardOutput.ReadToEnd().Trim();
-    }
+    private static string Git(string repository, params string[] arguments) =>
+        Process.RunAndCaptureText("git", ["-C", repository, .. arguments]).StandardOutput.Trim();
 }

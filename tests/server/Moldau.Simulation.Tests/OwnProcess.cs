@@ -9,13 +9,10 @@ internal static class OwnProcess
     {
         string program = Environment.ProcessPath!;
         bool hosted = Path.GetFileNameWithoutExtension(program) == "dotnet";
-        ProcessStartInfo start = new(program, hosted ? [typeof(OwnProcess).Assembly.Location, .. arguments] : arguments)
-        {
-            RedirectStandardOutput = true,
-        };
-        using Process process = Process.Start(start)!;
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, output);
+        ProcessTextOutput run = Process.RunAndCaptureText(
+            program,
+            hosted ? [typeof(OwnProcess).Assembly.Location, .. arguments] : arguments
+        );
+        return (run.ExitStatus.ExitCode, run.StandardOutput);
     }
 }

@@ -3,14 +3,11 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Processes;
 
-/// <summary>Sends signals other than SIGKILL, which .NET does not support.</summary>
+/// <summary>Sends the signals with which tests stop and freeze programs.</summary>
 public static class UnixSignal
 {
-    private const int SigHup = 1,
-        SigTerm = 15;
-
-    private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19,
-        SigCont = OperatingSystem.IsMacOS() ? 19 : 18;
+    // PosixSignal has no name for it, and takes the system's number instead.
+    private static readonly PosixSignal Stop = (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
 
     /// <summary>Sends SIGTERM. Does nothing if the process has exited. Kills the process on Windows.</summary>
     public static void Terminate(Process process)
@@ -18,18 +15,20 @@ public static class UnixSignal
         if (OperatingSystem.IsWindows())
             process.Kill();
         else if (!process.HasExited)
-            _ = Signal(process.Id, SigTerm);
+            process.Signal(PosixSignal.SIGTERM);
     }
 
     /// <summary>Sends SIGHUP, like a closing terminal.</summary>
-    public static void HangUp(Process process) => _ = Signal(process.Id, SigHup);
+    public static void HangUp(Process process) => process.Signal(PosixSignal.SIGHUP);
 
     /// <summary>Sends SIGSTOP, which suspends the process without notice.</summary>
-    public static void Suspend(Process process) => _ = Signal(process.Id, SigStop);
+    public static void Suspend(Process process) => process.Signal(Stop);
 
     /// <summary>Sends SIGCONT.</summary>
-    public static void Resume(Process process) => _ = Signal(process.Id, SigCont);
-
-    [DllImport("libc", EntryPoint = "kill"), DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Signal(int processId, int signal);
+    public static void Resume(Process process)
+    {
+        if (OperatingSystem.IsWindows())
+            throw new PlatformNotSupportedException("Windows has no SIGCONT");
+        process.Signal(PosixSignal.SIGCONT);
+    }
 }
