@@ -28,7 +28,8 @@ internal static class TableActions
             RetryAsync
         );
 
-    private static Form Of(string path, string title, string hint, Func<FormRequest, TableAdmin, string, Task<Outcome>> change)
+    // The signature names no type of Moldau.Tables: all forms are created at the start, and a node without tables does not load that code.
+    private static Form Of(string path, string title, string hint, Func<FormRequest, string, Task<Outcome>> change)
     {
         return new(path, title, title, RunAsync, Field.Subject("name", "Table")) { Section = "tables", Hint = hint };
 
@@ -36,7 +37,7 @@ internal static class TableActions
         {
             try
             {
-                return await change(form, new TableAdmin(form.Cluster.Client) { User = form.User }, form.Required("name"));
+                return await change(form, form.Required("name"));
             }
             catch (TableException e)
             {
@@ -45,16 +46,18 @@ internal static class TableActions
         }
     }
 
-    private static async Task<Outcome> PauseAsync(FormRequest form, TableAdmin admin, string name)
+    private static async Task<Outcome> PauseAsync(FormRequest form, string name)
     {
+        TableAdmin admin = AdminOf(form);
         await admin.PauseAsync(name, form.Cluster.Cancellation);
         return await form.ReadBackAsync(AddressOf(name), $"Table {name} is paused.", async () =>
             (await admin.DescribeAsync(name, form.Cluster.Cancellation)).Definition.IsPaused
         );
     }
 
-    private static async Task<Outcome> ResumeAsync(FormRequest form, TableAdmin admin, string name)
+    private static async Task<Outcome> ResumeAsync(FormRequest form, string name)
     {
+        TableAdmin admin = AdminOf(form);
         TableProblem? problem = (await admin.DescribeAsync(name, form.Cluster.Cancellation)).Status.Problem;
         await admin.ResumeAsync(name, form.Cluster.Cancellation);
         if (problem?.Cause == TableFailure.Access)
@@ -64,11 +67,14 @@ internal static class TableActions
         );
     }
 
-    private static async Task<Outcome> RetryAsync(FormRequest form, TableAdmin admin, string name)
+    private static async Task<Outcome> RetryAsync(FormRequest form, string name)
     {
+        TableAdmin admin = AdminOf(form);
         await admin.RetryAsync(name, form.Cluster.Cancellation);
         return new Outcome(AddressOf(name), $"The worker is asked to replay the error rows of {name}. Their number here shows the result.");
     }
+
+    private static TableAdmin AdminOf(FormRequest form) => new(form.Cluster.Client) { User = form.User };
 
     private static string AddressOf(string table) => $"table?name={Uri.EscapeDataString(table)}";
 }
