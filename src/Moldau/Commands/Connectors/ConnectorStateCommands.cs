@@ -24,19 +24,23 @@ internal static class ConnectorStateCommands
 
     public static Command Pause() =>
         Of(new("pause", "Pause a connector. Its tasks stay connected, and hand on no records."), static (control, _) =>
-            control.PauseAsync()
-        );
+                control.PauseAsync()
+            )
+            .WithExamples("moldau connector pause shop");
 
     public static Command Resume() =>
-        Of(new("resume", "Resume a connector that is paused or stopped."), static (control, _) => control.ResumeAsync());
+        Of(new("resume", "Resume a connector that is paused or stopped."), static (control, _) => control.ResumeAsync())
+            .WithExamples("moldau connector resume shop");
 
     public static Command Stop() =>
-        Of(new("stop", "Stop a connector and end its tasks, so that its offsets are final."), static (control, _) => control.StopAsync());
+        Of(new("stop", "Stop a connector and end its tasks, so that its offsets are final."), static (control, _) => control.StopAsync())
+            .WithExamples("moldau connector stop shop");
 
     public static Command Restart() =>
         Of(new("restart", "Restart a connector and its tasks.") { OnlyFailed }, static (control, parsed) =>
-            control.RestartAsync(parsed.GetValue(OnlyFailed))
-        );
+                control.RestartAsync(parsed.GetValue(OnlyFailed))
+            )
+            .WithExamples("moldau connector restart shop");
 
     public static Command Snapshot() =>
         ConnectorCommand
@@ -54,9 +58,9 @@ internal static class ConnectorStateCommands
     private static Command Of(Command command, Func<ConnectorControl, ParseResult, Task<ConnectorStatus>> change)
     {
         command.Add(ConnectorCommand.Name);
-        return ConnectorCommand
-            .SetAction(command, async (parsed, connect) => Report(parsed, await change(ControlOf(parsed, connect), parsed)))
-            .WithExamples($"moldau connector {command.Name} shop");
+        return ConnectorCommand.SetAction(command, async (parsed, connect) =>
+            Report(parsed, await change(ControlOf(parsed, connect), parsed))
+        );
     }
 
     private static ConnectorControl ControlOf(ParseResult parsed, ConnectApi connect) =>

@@ -330,10 +330,11 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         batch.RemoveRange(index, batch.Count - index);
         Advance(polled.TakeWhile(record => record.Partition != stray.Partition || record.Offset != stray.Offset).Count());
         positions[stray.Partition] = stray.Offset;
-        string place = string.Create(CultureInfo.InvariantCulture, $"{stray.Partition.Topic} {stray.Partition.Partition} {stray.Offset}");
+        string partition = stray.Partition.Partition.ToString(CultureInfo.InvariantCulture);
+        string offset = stray.Offset.ToString(CultureInfo.InvariantCulture);
         return new(
             $"the record at offset {stray.Offset} of {stray.Partition} does not fit: {mismatch.Message}. To skip only this record, run: "
-                + $"moldau connector skip {Quoted(ConnectorName)} {place} --connect {job.Worker.Url}",
+                + $"moldau connector skip {Quoted(ConnectorName)} {stray.Partition.Topic} {partition} {offset} --connect {job.Worker.Url}",
             mismatch
         );
     }
