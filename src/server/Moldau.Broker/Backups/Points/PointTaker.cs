@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Moldau.Broker.Peers;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
+using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Runtime;
 using Moldau.Tiering.Backups;
@@ -25,12 +26,12 @@ internal sealed class PointTaker(
     private bool isReported;
 
     /// <summary>
-    /// Returns the brokers of Apache Kafka, which take no part in restore points. A broker that a restore has made, and that has never run,
-    /// does not count.
+    /// Returns the brokers that take no part in restore points, because they keep none or run Apache Kafka. A broker that a restore has
+    /// made, and that has never run, does not count.
     /// </summary>
     public static IEnumerable<int> Absent(MetadataImage image) =>
         from broker in image.Cluster.Brokers.Values
-        where !broker.Listeners.IsEmpty && !broker.IsMoldau
+        where !broker.Listeners.IsEmpty && !broker.SupportedFeatures.ContainsKey(FeatureCatalog.RestorePoints)
         select broker.Id;
 
     /// <summary>Returns the restore points as this broker knows them; null unless it takes them. Thread-safe.</summary>

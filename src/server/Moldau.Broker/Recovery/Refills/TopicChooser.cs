@@ -5,6 +5,7 @@ using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
+using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Tiering;
@@ -174,7 +175,8 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
         if (choice.IsCopy && name.StartsWith("__", StringComparison.Ordinal))
             return Refuse(ErrorCode.InvalidRequest, $"'{name}' is a name for internal topics. Choose another with --as.");
         BrokerRegistration[] brokers = [.. metadata.Image.Cluster.Brokers.Values];
-        bool CanFill(BrokerRegistration broker) => choice.IsCopy ? broker.IsMoldau : IsSaving(broker, state!);
+        bool CanFill(BrokerRegistration broker) =>
+            choice.IsCopy ? broker.SupportedFeatures.ContainsKey(FeatureCatalog.RestorePoints) : IsSaving(broker, state!);
         // Such a leader would begin with an empty log.
         if (Array.Find(brokers, broker => broker.IsActive && !CanFill(broker)) is { } without)
             return Refuse(
