@@ -36,6 +36,7 @@ internal sealed class ReplacedVoter(FaultScenario run, bool isAhead, bool cutsPo
         await cluster.KillAsync(away);
         // The no-op records of this time are what the two voters have fetched a part of when the leader stops.
         await cluster.PauseAsync(TimeSpan.FromSeconds(30));
+        long endBeforeTopic = LogEndOf(leader);
         await FillTopicAsync(broker);
         bool isVoter = await ReplaceAsync(replaced);
 
@@ -52,7 +53,11 @@ internal sealed class ReplacedVoter(FaultScenario run, bool isAhead, bool cutsPo
         await cluster.UntilAsync(() =>
             !isVoter || !isAhead || LogEndOf(replaced) > Math.Max(awayEnd, LogEndOf(away)) ? null : "it is behind"
         );
-        await StopLeaderAsync(leader, others);
+        // A snapshot that the leader has just written brings the new disk up to date at once, and then the fault does not apply.
+        if (LogEndOf(replaced) > endBeforeTopic)
+            run.World.Network.Heal();
+        else
+            await StopLeaderAsync(leader, others);
         await cluster.UntilAsync(() =>
         {
             // The new disk exits if its registration times out before the leader is back, and says to start the other voters.
@@ -111,8 +116,7 @@ internal sealed class ReplacedVoter(FaultScenario run, bool isAhead, bool cutsPo
 
         run.World.Network.Heal();
         await cluster.PauseAsync(TimeSpan.FromSeconds(15));
-        // The new disk may have caught up at once, from a snapshot that the leader has just written.
-        foreach (int id in others.Where(id => cluster[id].Running?.Context.Metadata.Image.Topics.Find(Topic) is null))
+        foreach (int id in others)
             if (cluster[id].Running?.Part<QuorumPart>().Raft?.Status.LeaderId == id)
                 throw new BrokenPromiseException($"node {id} leads the quorum without the topic {Topic}");
         cluster.Launch(leader);

@@ -65,7 +65,7 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         int later = putsBackLate ? 20 : random.Pick([0, 1, 20]);
         await incident.Cluster.ProduceAsync(Lines.Topic, Copied, later);
         saved += later;
-        await incident.Cluster.SavedAsync();
+        await SavedAsync(hasLaterTopic, hasLaterSetting);
         bool stops = !putsBackLate && random.Chance(500);
         if (stops)
             await incident.StopAsync(ids);
@@ -85,6 +85,18 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
             throw new BrokenPromiseException("the nodes refuse in vain");
         string outcome = hasRefused || isHeld ? await RemedyAsync(latest, isHeld) : await GoOnAsync(Copied, "whole");
         return $"all disks with a backup on {ids.Length}: {outcome}";
+    }
+
+    // A round that begins just after a change may run on a broker whose metadata do not show it yet.
+    private async Task SavedAsync(bool hasLaterTopic, bool hasLaterSetting)
+    {
+        await incident.Cluster.SavedAsync();
+        await incident.Cluster.UntilAsync(() => incident.Cluster.Backups.Any(backup => HasChanges(backup.State.Metadata)));
+
+        bool HasChanges(SavedMetadata? metadata) =>
+            metadata is not null
+            && (!hasLaterTopic || metadata.Topics.Any(static topic => topic.Name == "later"))
+            && (!hasLaterSetting || metadata.Topics.Any(static topic => topic.Name == Lines.Topic && topic.Config("retention.ms") == "-1"));
     }
 
     private async Task<bool> HoldsAsync()
