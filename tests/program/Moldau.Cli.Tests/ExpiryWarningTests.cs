@@ -3,7 +3,8 @@ using Moldau.Processes;
 namespace Moldau.Cli.Tests;
 
 /// <summary>Tests commands that write records whose timestamps the retention of their topic has passed.</summary>
-public sealed class ExpiryWarningTests(MoldauCli cli)
+/// <remarks>They have a node of their own, because such records make a cluster report that it needs attention.</remarks>
+public sealed class ExpiryWarningTests(MoldauCli cli) : IClassFixture<MoldauCli>
 {
     private const string Dump = """
         {"key":"a","value":"now"}

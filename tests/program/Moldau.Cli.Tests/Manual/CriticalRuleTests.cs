@@ -48,7 +48,7 @@ public sealed partial class CriticalRuleTests
     ];
 
     // Only a Connect worker knows.
-    private static readonly string[] UnknownToBrokers = [ConnectorFailed, ConnectorSkipping];
+    private static readonly string[] UnknownToBrokers = [ConnectorFailed, ConnectorIncomplete, ConnectorSkipping];
 
     // They share a method or a file with a critical rule.
     private static readonly string[] NeverCritical =
