@@ -157,7 +157,10 @@ internal sealed class JournalRounds
 
     private async Task CommitAsync()
     {
-        directory.Io.PartitionAwaited();
+        if (IsApart)
+            directory.Io.PartitionAwaitedElsewhere();
+        else
+            directory.Io.PartitionAwaited();
         using AwaitedWrite? write = IsApart ? null : directory.Io.BeginAwaited();
         TimeSpan began = directory.Io.Now;
         Volatile.Write(ref begunAt, Math.Max(1, directory.Scheduler.Time.GetTimestamp()));
