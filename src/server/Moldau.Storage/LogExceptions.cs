@@ -32,6 +32,9 @@ public sealed class JournalMissingException(string message, string code) : Excep
     public string Code { get; } = code;
 }
 
+/// <summary>The exception for a <c>moldau.journal.dir</c> that is missing, or would not keep a journal. The store does not open.</summary>
+public sealed class JournalVolumeException(string message) : Exception(message);
+
 /// <summary>The exception for records of a follower that start below the log end.</summary>
 public sealed class UnexpectedAppendOffsetException(TopicPartition partition, long first, long end)
     : IOException($"records for {partition} start at offset {first}, below the log end {end}");

@@ -282,9 +282,16 @@ internal static partial class LogMessages
     [LoggerMessage(
         12101,
         LogLevel.Warning,
-        "{Folder} has the journal of a log directory that is not one of this node's. It is kept, with its records. Delete it if that log directory is gone for good"
+        "{Folder} has a journal that this node does not need: that of another log directory, or of another run. It is kept, with its records. Delete it unless the volume with its logs may come back"
     )]
-    public static partial void JournalOfOtherDirectory(ILogger logger, string folder);
+    public static partial void JournalNotNeeded(ILogger logger, string folder);
+
+    [LoggerMessage(
+        12102,
+        LogLevel.Warning,
+        "moldau.journal.dir, {Folder}, is on the same file system as {Other}, and has no volume of its own. If one should be mounted there, shut the node down gracefully before you mount it"
+    )]
+    public static partial void JournalSharesVolume(ILogger logger, string folder, string other);
 
     [LoggerMessage(129, LogLevel.Information, "The disk of log directory {Directory} answers again")]
     public static partial void DiskAnswers(ILogger logger, string directory);

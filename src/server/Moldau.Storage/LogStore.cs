@@ -190,6 +190,7 @@ public sealed class LogStore
     /// <exception cref="IOException">No directory can be used, or another process uses one.</exception>
     /// <exception cref="DuplicateLogException">A partition is in two directories.</exception>
     /// <exception cref="JournalMissingException">The journal that a crash has left on another volume is not there.</exception>
+    /// <exception cref="JournalVolumeException">The volume for the journals is not mounted.</exception>
     public static async Task<LogStore> OpenAsync(
         LogStoreOptions options,
         IFileSystem files,

@@ -40,6 +40,9 @@ public interface IFileSystem
     /// <summary>Returns the device that a folder is on; null if the system reports none.</summary>
     IBlockDevice? DeviceOf(string directory) => null;
 
+    /// <summary>Returns the mounted file system that a folder is on; null if the folder is absent, or the system does not tell.</summary>
+    Mount? MountOf(string directory) => null;
+
     /// <summary>
     /// Reads a whole file with fewer calls than opening it takes. Returns its length; -1 if the caller has to open it, because it is
     /// absent, fills the buffer or cannot be read, or because the system has no faster way.

@@ -66,6 +66,14 @@ public sealed class PhysicalFileSystem : IFileSystem
     public IBlockDevice? DeviceOf(string directory) => BlockDevice.Of(directory);
 
     /// <inheritdoc/>
+    public Mount? MountOf(string directory) =>
+        OperatingSystem.IsLinux() && UnixFiles.DeviceOf(directory) is (var major, var minor)
+            ? DiskErrors.Translate(directory, () =>
+                new Mount(((ulong)major << 32) | minor, new DriveInfo(Path.GetFullPath(directory)).DriveFormat)
+            )
+            : null;
+
+    /// <inheritdoc/>
     public int TryReadSmall(string path, Span<byte> target) => OperatingSystem.IsLinux() ? UnixFiles.TryReadSmall(path, target) : -1;
 
     /// <inheritdoc/>

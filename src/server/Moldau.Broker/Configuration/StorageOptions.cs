@@ -23,7 +23,8 @@ internal static class StorageOptions
             MetadataDirectory = forPartitions.Contains(node.MetadataLogDir) ? null : node.MetadataLogDir,
             WaitsForMetadata = true,
             FlushPolicy = node.Durability,
-            JournalDirectory = JournalDirectory(values),
+            // A controller may share its file with brokers, and has no volume for a journal.
+            JournalDirectory = NodeRoles.OrBoth(values).IsBroker ? JournalDirectory(values) : null,
             IsJournalGivenUp = new LossAcceptance(values.Get(MoldauKeys.RecoveryAcceptLoss) ?? []).CoversJournal,
             JournalBytes = values.Get(MoldauKeys.JournalBytes),
             JournalThresholdBytes = values.Get(MoldauKeys.JournalThresholdBytes),

@@ -31,6 +31,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     public async Task RunAsync()
     {
         long began = store.NowMs;
+        JournalMount.CheckUnlessCrashed(store);
         foreach (string path in store.Options.Directories)
         {
             LogDirectory directory = Prepare(path);

@@ -33,6 +33,8 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public IBlockDevice? DeviceOf(string directory) => files.DeviceOf(directory);
 
+    public Mount? MountOf(string directory) => RunOnce(directory, () => files.MountOf(directory));
+
     public int TryReadSmall(string path, Span<byte> target)
     {
         using (Calls.Enter(path))

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Moldau.Protocol;
 using Moldau.Runtime.Files;
-using Moldau.Storage.Directories;
 
 namespace Moldau.Storage.Journaling;
 
@@ -10,6 +9,7 @@ internal static class JournalOpening
 {
     /// <summary>Returns where each online directory has its journal. A directory whose volume fails goes offline.</summary>
     /// <exception cref="JournalMissingException">A journal is needed and was not found. No journal and no log is changed.</exception>
+    /// <exception cref="JournalVolumeException">The folder for the journals cannot keep them.</exception>
     /// <exception cref="DiskException">Another process uses a folder.</exception>
     public static List<(LogDirectory Directory, JournalSite Site)> Run(LogStore store)
     {
@@ -20,9 +20,14 @@ internal static class JournalOpening
             );
         // After a clean stop, another program has recovered the logs.
         RefuseMissing(store, found.FindAll(static each => each.Site.IsMissing && !each.Directory.Findings.WasClean));
-        found.ForEach(static each => TakeFolder(each.Directory));
-        if (store.Options.JournalDirectory is { } root && store.Directories is [var first, ..] && store.Directories.All(IsOnline))
-            first.RunOrFail(() => ReportOthers(store, root));
+        if (store.Options.JournalDirectory is { } root)
+        {
+            JournalMount.Check(store, root);
+            found.ForEach(static each => TakeFolder(each.Directory, each.Site));
+            if (store.Directories is [var first, ..] && store.Directories.All(IsOnline))
+                first.RunOrFail(() => ReportOthers(store, root));
+        }
+
         return found.FindAll(static each => IsOnline(each.Directory));
     }
 
@@ -38,12 +43,14 @@ internal static class JournalOpening
         );
         if (store.Options.IsJournalGivenUp?.Invoke(code) == true)
             return;
-        string finding = directory.Journal.Volume?.Folder switch
+        string finding = directory.Journal.Volume switch
         {
             null => "moldau.journal.dir is not set. Set it again",
-            var folder when JournalNames.AnyIn(store.Files, folder) =>
+            var volume when volume.FindStray(site.Pointer!.JournalId) is { } stray =>
+                $"a start with another copy of the log directory has moved it to {stray}. Replace {volume.Folder} with that folder",
+            { Folder: var folder } when JournalNames.AnyIn(store.Files, folder) =>
                 $"{folder} has the journal of another run, so that one of the two volumes is an older copy. Mount the latest volumes",
-            var folder => $"{folder} has no journal. Mount the volume that this node has used, or correct moldau.journal.dir",
+            { Folder: var folder } => $"{folder} has no journal. Mount the volume that this node has used, or correct moldau.journal.dir",
         };
         throw new JournalMissingException(
             $"{directory.Path} was not stopped cleanly, and acknowledged records may be only in its journal, which was in "
@@ -52,14 +59,15 @@ internal static class JournalOpening
         );
     }
 
-    private static void TakeFolder(LogDirectory directory)
+    private static void TakeFolder(LogDirectory directory, JournalSite site)
     {
         if (directory.Journal.Volume is not { } volume)
             return;
         try
         {
-            StoreOpening.CreateFolder(directory.Files, volume.Folder);
             volume.Lock();
+            if (site.Folder != volume.Folder)
+                volume.Clear();
         }
         catch (IOException broken) when (broken is not DiskException { Failure: DiskFailure.Taken })
         {
@@ -73,8 +81,9 @@ internal static class JournalOpening
         foreach (string name in store.Files.ListDirectories(root))
         {
             string folder = Path.Join(root, name);
-            if (Uuid.TryParse(name, out Uuid id) && store.Directories.All(each => each.Id != id) && JournalNames.AnyIn(store.Files, folder))
-                LogMessages.JournalOfOtherDirectory(store.Logger, folder);
+            bool isOther = Uuid.TryParse(name.Split('.')[0], out _) && store.Directories.All(each => each.JournalFolder != folder);
+            if (isOther && JournalNames.AnyIn(store.Files, folder))
+                LogMessages.JournalNotNeeded(store.Logger, folder);
         }
     }
 }

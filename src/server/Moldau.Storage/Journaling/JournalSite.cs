@@ -25,11 +25,13 @@ internal sealed record JournalSite(string Directory, string? Folder, JournalPoin
         bool isRequired = MarkerFile.ReplayRequired.Exists(files, directory);
         if (JournalPointer.Read(files, directory) is { } pointer)
             return new(directory, apart is not null && HasJournal(files, apart, pointer.JournalId) ? apart : null, pointer, isRequired);
-        bool isApart = apart is not null && !HasOwnRing(files, directory) && JournalNames.AnyIn(files, apart);
+        // The marker outlasts a pointer that is lost. Without both, a ring on the other volume belongs to another run.
+        bool isApart = isRequired && apart is not null && !HasOwnRing(files, directory) && JournalNames.AnyIn(files, apart);
         return new(directory, isApart ? apart : directory, null, isRequired);
     }
 
-    private static bool HasJournal(IFileSystem files, string folder, long id) =>
+    /// <summary>Returns whether a folder has a file of the journal with an id. Blocking.</summary>
+    public static bool HasJournal(IFileSystem files, string folder, long id) =>
         JournalNames.PathsIn(folder).Any(path => StoredJournalFile.ReadHeader(files, path)?.Generation?.JournalId == id);
 
     // A first file that is damaged, and alone, may have been the pointer.

@@ -69,6 +69,7 @@ internal sealed class ClusterScenario
             node.BrokerStarted = lie.Broker;
         }
 
+        SeededVolumes.AttachForJournals(world, lie, cluster.Nodes);
         if (!hasSlowNodes)
             SeededVolumes.Attach(world, cluster.Nodes);
         if (hasSlowDisks)

@@ -37,6 +37,7 @@ internal sealed class PowerFailureScenario
             ["min.insync.replicas"] = world.Random.Pick(["1", "2", "2"]),
         };
         cluster = new SimulatedCluster(world, [.. Enumerable.Repeat(SimulatedCluster.Both, nodes)], properties);
+        SeededVolumes.AttachForJournals(world, Lies.Lie.None, cluster.Nodes);
         SeededVolumes.Attach(world, cluster.Nodes);
         int first = world.Random.Below(nodes);
         lost = [.. Enumerable.Range(first, lostNodes).Select(index => cluster.Nodes[index % nodes])];

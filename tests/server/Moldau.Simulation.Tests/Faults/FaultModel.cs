@@ -104,7 +104,11 @@ internal static class FaultModel
             Play = static run => run.Disks.RollBackAsync(),
             Tests = typeof(Rewinds.RewindTests),
         },
-        new(Tolerated, "The journal's own volume is lost or replaced after a graceful shutdown", "The node needs nothing from it.")
+        new(
+            Tolerated,
+            "After a graceful shutdown, the journal's own volume is replaced by an empty, a foreign or an older one",
+            "The node needs nothing from it, and replays nothing."
+        )
         {
             Tests = typeof(JournalVolumeTests),
         },

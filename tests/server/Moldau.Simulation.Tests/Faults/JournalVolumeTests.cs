@@ -10,8 +10,8 @@ namespace Moldau.Simulation.Tests.Faults;
 [Trait("category", "full")]
 public sealed class JournalVolumeTests
 {
-    private const string Key = "moldau.journal.dir",
-        Volume = "/journal";
+    private const string Key = SeededVolumes.JournalKey,
+        Volume = SeededVolumes.JournalFolder;
 
     [Fact]
     public void All_nodes_lose_power() => Play(static run => run.Machines.CutPowerAsync());
@@ -24,7 +24,10 @@ public sealed class JournalVolumeTests
         {
             await run.Cluster.StopAsync(1);
             DiskCopy.Remove(run.Cluster[1].Host.Disk, Volume);
-            if (!isReplaced)
+            Assert.Contains("but there is no such folder", await run.Cluster.RefusalAsync(1), StringComparison.Ordinal);
+            if (isReplaced)
+                SeededVolumes.MountForJournal(run.Cluster[1]);
+            else
                 run.Cluster[1].Properties.Remove(Key);
             await run.Cluster.StartAsync(1);
         });
@@ -57,6 +60,7 @@ public sealed class JournalVolumeTests
             await run.Business.WorkAsync();
             SimulatedNode node = await CutPowerAsync(run, 1);
             DiskCopy.Remove(node.Host.Disk, Volume);
+            SeededVolumes.MountForJournal(node);
             if (volume != "empty")
                 replacement.PutBack(Volume, node.Host.Disk);
             List<string> warnings = [];
@@ -69,8 +73,8 @@ public sealed class JournalVolumeTests
             Assert.Contains(warnings, static line => line.Contains("is missing", StringComparison.Ordinal));
             Assert.DoesNotContain(warnings, static line => line.Contains("has no effect", StringComparison.Ordinal));
             Assert.Equal(
-                volume == "foreign",
-                warnings.Exists(static line => line.Contains("not one of this node's", StringComparison.Ordinal))
+                volume != "empty",
+                warnings.Exists(static line => line.Contains("that this node does not need", StringComparison.Ordinal))
             );
             await UntilRepairedAsync(run, 1);
         });
@@ -129,7 +133,7 @@ public sealed class JournalVolumeTests
                 foreach (int id in run.Cluster.Ids)
                 {
                     await run.Cluster.StopAsync(id);
-                    run.Cluster[id].Properties[Key] = Volume;
+                    SeededVolumes.MountForJournal(run.Cluster[id]);
                     await run.Cluster.StartAsync(id);
                     await run.Cluster.WholeAsync();
                 }

@@ -16,8 +16,6 @@ internal static class NodeProperties
         Put("offsets.topic.num.partitions", [1, 2, 4]);
         Put("group.initial.rebalance.delay.ms", [0, 300, 3000]);
         Put("log.roll.ms", [200, 2000, 604_800_000]);
-        if (properties["offsets.topic.num.partitions"] == "2")
-            properties["moldau.journal.dir"] = "/journal";
 
         void Put(string key, int[] choices) => Draw(properties, random, key, choices);
     }

@@ -30,6 +30,7 @@ internal sealed class NodeScenario
         this.world = world;
         node = new SimulatedNode(world);
         node.Host.Disk.Lie = lie.Disk;
+        SeededVolumes.AttachForJournals(world, lie, node);
         SeededVolumes.Attach(world, node);
         if (lie.Messages?.Invoke() is { } messages)
             world.Network.Seam = transport => new LyingTransport(transport, messages);

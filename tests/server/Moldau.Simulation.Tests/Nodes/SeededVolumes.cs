@@ -1,10 +1,29 @@
 using Moldau.Simulation.Disk;
+using Moldau.Simulation.Tests.Lies;
 
 namespace Moldau.Simulation.Tests.Nodes;
 
 /// <summary>Puts the nodes of every other seed on volumes whose limits the few bytes of a scenario can reach.</summary>
 internal static class SeededVolumes
 {
+    public const string JournalKey = "moldau.journal.dir",
+        JournalFolder = "/journal";
+
+    /// <summary>Gives the nodes of every third seed a volume for their journals. Planted bugs keep the layout of their kept seeds.</summary>
+    public static void AttachForJournals(SimulatedWorld world, Lie lie, params IEnumerable<SimulatedNode> nodes)
+    {
+        foreach (SimulatedNode node in world.Seed % 3 == 0 && lie == Lie.None ? nodes : [])
+            MountForJournal(node);
+    }
+
+    /// <summary>Gives a node that does not run a volume for its journal, which is empty unless it has one.</summary>
+    public static void MountForJournal(SimulatedNode node)
+    {
+        node.Host.Disk.CreateDirectory(JournalFolder);
+        node.Host.Disk.FlushDirectory("/");
+        node.Properties[JournalKey] = JournalFolder;
+    }
+
     public static void Attach(SimulatedWorld world, params IEnumerable<SimulatedNode> nodes) =>
         Limit(world, world.Seed % 2 == 0 ? nodes : []);
 

@@ -42,6 +42,7 @@ internal sealed class UpkeepScenario
         this.lie = lie;
         node = new SimulatedNode(world, isWindows: isWindows) { Inspecting = InspectDisk };
         node.Host.Disk.Lie = lie.Disk;
+        SeededVolumes.AttachForJournals(world, lie, node);
         NodeProperties.DrawUpkeep(node.Properties, world.Random);
         faults = new NodeFaults(world, node, clients);
         cuts = new AimedCuts(node, world.Random.Fork());

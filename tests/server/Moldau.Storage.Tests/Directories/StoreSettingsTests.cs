@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
 using Moldau.Runtime;
@@ -60,7 +59,7 @@ public sealed class StoreSettingsTests
     public void Folders_that_Windows_cannot_flush_are_reported_once(bool lacksFlush, int warnings)
     {
         var disk = new SimulatedDisk(1) { HoldsOpenFiles = true, LacksFolderFlush = lacksFlush };
-        var lines = new Lines();
+        var lines = new LoggedLines();
         IFileSystem files = ReopeningFileSystem.Over(disk, new InlineScheduler(new FakeTimeProvider()), lines);
         files.CreateDirectory("/data");
         files.FlushDirectory("/data");
@@ -144,7 +143,7 @@ public sealed class StoreSettingsTests
 
     private static async Task<string> OpenAndDescribeAsync(SimulatedDisk disk, bool clean)
     {
-        var lines = new Lines();
+        var lines = new LoggedLines();
         LogStore logs = await LogStore.OpenAsync(
             new LogStoreOptions { Directories = ["/data"] },
             disk,
@@ -178,27 +177,5 @@ public sealed class StoreSettingsTests
         }
 
         public Task Delay(TimeSpan delay, CancellationToken cancellation = default) => inline.Delay(delay, cancellation);
-    }
-
-    private sealed class Lines : ILogger
-    {
-        public List<string> Text { get; } = [];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        )
-        {
-            if (IsEnabled(logLevel))
-                Text.Add(formatter(state, exception));
-        }
     }
 }

@@ -4,6 +4,7 @@ using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Verification;
 using static Moldau.Storage.Tests.Journaling.JournalDisk;
 
@@ -21,7 +22,11 @@ public sealed class JournalVolumeTests
     private SimulatedDisk disk = new(1);
     private ulong runs;
 
-    public JournalVolumeTests() => disk.Format("/one,/two");
+    public JournalVolumeTests()
+    {
+        disk.Format("/one,/two");
+        MountEmpty(Volume);
+    }
 
     [Fact]
     public async Task Frames_go_to_the_other_volume_and_are_replayed_from_there()
@@ -33,7 +38,7 @@ public sealed class JournalVolumeTests
         Assert.Equal([JournalNames.PathOf(Folder, 0)], flushed);
         CutPower(log);
 
-        // An earlier release refuses a first file of this version, and so does not start without the records.
+        // 0.3.0 refuses a first file of this version, and so does not start without the records.
         Assert.Equal(3, StoredFrame.At(Assert.Single(disk.RingOf("/one")), 0)?.Version);
         Assert.Equal((Records + 1, BrokerEpoch), await StartAsync());
         Assert.Empty(disk.RingOf("/one").Concat(disk.RingOf(Folder)));
@@ -59,7 +64,7 @@ public sealed class JournalVolumeTests
     {
         await (await WriteAsync(before)).Close();
         Assert.Empty(disk.RingOf("/one").Concat(disk.RingOf(Folder)));
-        disk.DeleteDirectory(Volume);
+        MountEmpty(after ?? Volume);
 
         TestStore moved = await OpenAsync(after);
         Assert.Equal(BrokerEpoch, moved.Logs.Runs.PreviousBrokerEpoch);
@@ -67,6 +72,76 @@ public sealed class JournalVolumeTests
         CutPower(moved["a", 0]);
 
         Assert.Equal((Records + 3, BrokerEpoch), await StartAsync(after));
+    }
+
+    [Fact]
+    public async Task A_missing_folder_is_not_created_and_the_stop_stays_clean()
+    {
+        await (await WriteAsync()).Close();
+        disk.DeleteDirectory(Volume);
+
+        JournalVolumeException refusal = await Assert.ThrowsAsync<JournalVolumeException>(() => OpenAsync());
+
+        Assert.Contains($"{Volume}, but there is no such folder", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal((false, true), (disk.DirectoryExists(Volume), CleanShutdownFile.Exists(disk, "/one")));
+    }
+
+    [Fact]
+    public async Task Giving_a_journal_up_does_not_create_a_missing_folder()
+    {
+        await CrashAndReplaceVolumeAsync("not mounted");
+        string code = (await Assert.ThrowsAsync<JournalMissingException>(() => OpenAsync())).Code;
+
+        await Assert.ThrowsAsync<JournalVolumeException>(() => OpenAsync(givenUp: code));
+
+        Assert.False(disk.DirectoryExists(Volume));
+        Assert.Equal(code, (await Assert.ThrowsAsync<JournalMissingException>(() => OpenAsync())).Code);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_journal_that_was_given_up_proves_nothing_when_its_volume_returns(bool isKilled)
+    {
+        SimulatedDisk crashed = await CrashAndReplaceVolumeAsync("empty");
+        string code = (await Assert.ThrowsAsync<JournalMissingException>(() => OpenAsync())).Code;
+        TestStore without = await OpenAsync(givenUp: code);
+        await without.Logs.Runs.RegisteredAsync(BrokerEpoch, new Uuid(2, 2));
+        await without.Close();
+        if (isKilled)
+            await (await OpenAsync()).Close(clean: false);
+        SimulatedDisk control = Snapshot();
+
+        PutBack(crashed, Volume);
+        (long End, long Epoch) withOldVolume = await StartAsync();
+
+        Assert.Empty(disk.RingOf(Folder));
+        disk = control;
+        Assert.Equal(await StartAsync(), withOldVolume);
+        Assert.Equal(Records, withOldVolume.End);
+    }
+
+    [Fact]
+    public async Task A_start_with_an_older_copy_of_the_log_directory_keeps_the_journal_of_the_latest()
+    {
+        await (await WriteAsync()).Close();
+        SimulatedDisk older = Snapshot();
+        PartitionLog log = (await OpenAsync())["a", 0];
+        log.Write("v", 3);
+        CutPower(log);
+        SimulatedDisk latest = Snapshot();
+        PutBack(older, "/one");
+        await using (TestStore mistaken = await OpenAsync())
+            mistaken["a", 0].Write("w", 5);
+
+        PutBack(latest, "/one");
+        JournalMissingException refusal = await Assert.ThrowsAsync<JournalMissingException>(() => OpenAsync());
+
+        string stray = Path.Join(Volume, Assert.Single(disk.ListDirectories(Volume), static name => name.Contains('.')));
+        Assert.Contains($"has moved it to {stray}. Replace {Folder} with that folder", refusal.Message, StringComparison.Ordinal);
+        disk.DeleteDirectory(Folder);
+        disk.Rename(stray, Folder);
+        Assert.Equal((Records + 3, BrokerEpoch), await StartAsync());
     }
 
     [Fact]
@@ -86,6 +161,7 @@ public sealed class JournalVolumeTests
 
     [Theory]
     [InlineData("not mounted", "has no journal")]
+    [InlineData("empty", "has no journal")]
     [InlineData("of another node", "has no journal")]
     [InlineData("of an earlier run", "has the journal of another run")]
     [InlineData("not configured", "moldau.journal.dir is not set")]
@@ -107,9 +183,9 @@ public sealed class JournalVolumeTests
     }
 
     [Theory]
-    [InlineData("not mounted", Volume)]
+    [InlineData("empty", Volume)]
     [InlineData("of an earlier run", Volume)]
-    [InlineData("not mounted", null)]
+    [InlineData("empty", null)]
     public async Task A_journal_that_is_given_up_is_a_loss_and_its_code_covers_no_later_one(string volume, string? configured)
     {
         await CrashAndReplaceVolumeAsync(volume);
@@ -282,6 +358,25 @@ public sealed class JournalVolumeTests
         Assert.Equal((stall, TimeSpan.Zero), (ofJournal, directory.StalledFor));
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(Volume, false)]
+    public async Task The_release_yields_only_to_frames_on_its_own_volume(string? journal, bool yields)
+    {
+        await using TestStore store = await WriteAsync(journal);
+        PartitionLog log = store["a", 0];
+        IoScheduler io = log.Directory.Io;
+        store.Time.Advance(TimeSpan.FromSeconds(6));
+        IoShare idle = io.ShareOf(IoClass.Release);
+
+        log.Write("v", 1);
+
+        Assert.Equal(yields, io.ShareOf(IoClass.Release).Bytes < idle.Bytes);
+        Assert.InRange(io.JournalZerosBytes, 1, 512 * 1024);
+        log.AppendAsLeader(TestBatch.Sized(300_000), new AppendContext((LeaderEpoch)2));
+        Assert.InRange(io.ShareOf(IoClass.Release).Bytes, 1, 512 * 1024);
+    }
+
     private static bool IsOnVolume(string path) => path.StartsWith(Volume, StringComparison.Ordinal);
 
     private Task<TestStore> OpenAsync(string? journal = Volume, string? givenUp = null) =>
@@ -319,6 +414,8 @@ public sealed class JournalVolumeTests
         SimulatedDisk crashed = Snapshot();
         if (volume == "not mounted")
             disk.DeleteDirectory(Volume);
+        else if (volume == "empty")
+            MountEmpty(Volume);
         else if (volume == "of another node")
             disk.Rename(Folder, Path.Join(Volume, new Uuid(8, 8).ToString()));
         else if (volume == "of an earlier run")
@@ -339,6 +436,13 @@ public sealed class JournalVolumeTests
         SimulatedDisk snapshot = disk.Clone(1);
         snapshot.PowerCut();
         return snapshot;
+    }
+
+    private void MountEmpty(string folder)
+    {
+        disk.DeleteDirectory(folder);
+        disk.CreateDirectory(folder);
+        disk.FlushDirectory("/");
     }
 
     private void PutBack(SimulatedDisk snapshot, string folder)

@@ -38,7 +38,11 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes, int padding 
     {
         List<CrashImage> images = [];
         if (JournalDirectory is not null)
+        {
+            StoreOpening.CreateFolder(disk, JournalDirectory);
             disk.Format(Directories);
+        }
+
         store = await TestStore.Open(
             disk,
             Directories,

@@ -81,9 +81,9 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
             };
             return await LogStore.OpenAsync(options, node.Files, node.Scheduler, node.Logger, progress);
         }
-        catch (DuplicateLogException duplicate)
+        catch (Exception refusal) when (refusal is DuplicateLogException or JournalVolumeException)
         {
-            throw new NodeStartException(duplicate.Message, duplicate);
+            throw new NodeStartException(refusal.Message, refusal);
         }
         catch (JournalMissingException missing)
         {

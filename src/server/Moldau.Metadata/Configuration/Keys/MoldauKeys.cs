@@ -35,7 +35,7 @@ public static class MoldauKeys
         null,
         Medium(
             ReadOnly,
-            "An absolute path on a separate volume for the journals of all log directories, so that their own volumes get each byte only once. By default each log directory holds its journal. After a crash, the node does not start without that volume."
+            "An existing folder on a separate volume, as an absolute path, for the journals of all log directories, so that their own volumes get each byte only once. By default each log directory holds its journal. After a crash, the node does not start without that volume."
         )
     );
 
