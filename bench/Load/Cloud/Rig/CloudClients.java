@@ -122,7 +122,7 @@ public class CloudClients {
         return values;
     }
 
-    /** Returns an order of at least `size` characters. Its names repeat, and its ids and numbers do not, so that LZ4 about halves it. */
+    /** Returns an order of at least `size` characters. Its names repeat, and its ids and numbers do not, so that LZ4 leaves about a third. */
     static String order(int size, String[] words, Random random) {
         var text = new StringBuilder();
         text.append("{\"id\":\"%s\",\"customerId\":%s,\"lines\":[".formatted(new UUID(random.nextLong(), random.nextLong()), random.nextInt(900_000)));

@@ -30,7 +30,7 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
     }
 
     // The room for the frames that arrive during a release is made before it, while the volume has bandwidth to spare.
-    private bool IsGrowthDue => directory.Journal.Usage is { Exists: true } usage && usage.FreeBytes <= usage.FreshBytes / 2 && CanGrow;
+    private bool IsGrowthDue => directory.Journal.Usage is { Exists: true } usage && usage.FreeBytes <= usage.FreshFileBytes / 2 && CanGrow;
 
     private JournalVolume? Volume => directory.Journal.Volume;
 

@@ -19,6 +19,7 @@ internal sealed class JournalRing
         frames,
         totalBytes,
         fullBytes,
+        fullFileBytes,
         freeBytes;
 
     // The first files of the full ones that a release is going to free.
@@ -66,9 +67,10 @@ internal sealed class JournalRing
             TotalBytes = totalBytes,
             FreeBytes = freeBytes,
             FreshBytes = fullBytes + (current?.UsedBytes ?? 0),
+            FreshFileBytes = fullFileBytes + (current?.StoredBytes ?? 0),
             FullBytes = fullBytes,
             FreshAgeMs = nowMs - OldestFresh?.BegunMs,
-            FrameBytes = Math.Max(current?.RoomBytes ?? 0, free.TryPeek(out RingFile? next) ? next.RoomBytes : 0),
+            FrameBytes = Math.Max(RoomOf(current), free.TryPeek(out RingFile? next) ? RoomOf(next) : 0),
         };
 
     /// <summary>Adds a file whose zeros and name are durable.</summary>
@@ -104,9 +106,9 @@ internal sealed class JournalRing
     /// <summary>Returns the file for a frame: the current one, or the next if that has no room.</summary>
     public JournalFile FileFor(int bytes, long nowMs)
     {
-        if (bytes > current!.RoomBytes && free.Count > 0)
+        if (bytes > RoomOf(current) && free.Count > 0)
             Advance(nowMs);
-        return current.File;
+        return current!.File;
     }
 
     /// <summary>Returns the place of a frame in the current file.</summary>
@@ -140,7 +142,7 @@ internal sealed class JournalRing
         if (scope == ReleaseScope.AllFiles && current is { UsedBytes: > 0 } && free.Count > 0)
             Advance(nowMs);
         releasing = full.Count;
-        fullBytes = 0;
+        fullBytes = fullFileBytes = 0;
         return [.. full.Select(static each => each.File)];
     }
 
@@ -162,7 +164,7 @@ internal sealed class JournalRing
         unlabelled.Clear();
         current = null;
         releasing = Counted = 0;
-        totalBytes = fullBytes = freeBytes = 0;
+        totalBytes = fullBytes = fullFileBytes = freeBytes = 0;
     }
 
     private RingFile? OldestFresh
@@ -175,12 +177,17 @@ internal sealed class JournalRing
         }
     }
 
+    // However well its frames compress, a file holds no more records than the largest file of this ring could, so that a release of the
+    // full files leaves room for the clients.
+    private int RoomOf(RingFile? file) => file?.RoomWithin(Capacity / RingUsage.FileShare) ?? 0;
+
     private void Advance(long nowMs)
     {
         RingFile left = current!;
         left.Leave(nowMs);
         full.Add(left);
         fullBytes += Math.Max(left.Size, left.UsedBytes);
+        fullFileBytes += left.Size;
         TakeFree();
         Invariant.That(!isWriting && current!.Generation == left.Generation + 1);
     }

@@ -22,20 +22,21 @@ internal sealed class RingFile(JournalFile file, int size)
     /// <summary>Gets the position of the next frame.</summary>
     public int Position { get; private set; } = Start;
 
-    /// <summary>
-    /// Gets the room that the frames of the current generation take. A frame takes as much as it would without compression, so that the
-    /// ring bounds what a release has to flush and what a replay has to hold.
-    /// </summary>
+    /// <summary>Gets the size that the frames of the current generation would have without compression.</summary>
     public int UsedBytes { get; private set; }
 
-    /// <summary>Gets the room for further frames.</summary>
-    public int RoomBytes => Math.Max(0, Size - Start - UsedBytes);
+    /// <summary>Gets the size that they have in the file.</summary>
+    public int StoredBytes => Position - Start;
 
     /// <summary>Gets when the first frame of the current generation was written.</summary>
     public long BegunMs { get; private set; }
 
     /// <summary>Gets whether the file has frames of any generation.</summary>
     public bool HasRecords => recordsEnd > Start;
+
+    /// <summary>Returns the room for further frames, whether or not they compress.</summary>
+    /// <param name="usedMax">The limit of <see cref="UsedBytes"/>, unless the file is larger.</param>
+    public int RoomWithin(long usedMax) => (int)Math.Clamp(Math.Max(Size, usedMax) - Start - UsedBytes, 0, Size - Position);
 
     /// <summary>Records that blocks are about to be written at <see cref="Position"/>. They may arrive although the write fails.</summary>
     public void BeginFrame(int bytes, long nowMs)

@@ -3,6 +3,9 @@ namespace Moldau.Storage.Journaling;
 /// <summary>Represents how far the ring is used, at one moment. Bytes are <i>fresh</i> while no release is about to free them.</summary>
 internal readonly record struct RingUsage
 {
+    /// <summary>The share of the capacity that one file takes at most: an eighth.</summary>
+    public const int FileShare = 8;
+
     /// <summary>Gets whether the ring takes frames.</summary>
     public bool Exists { get; init; }
 
@@ -18,8 +21,14 @@ internal readonly record struct RingUsage
     /// <summary>Gets the size of the free files.</summary>
     public long FreeBytes { get; init; }
 
-    /// <summary>Gets the room that is used, and that no release is about to free.</summary>
+    /// <summary>
+    /// Gets the room that is used, and that no release is about to free. A frame takes as much as it would without compression, so that the
+    /// capacity bounds what a release has to flush and what a replay has to write.
+    /// </summary>
     public long FreshBytes { get; init; }
+
+    /// <summary>Gets what these frames take of the files, which is less if they are compressed.</summary>
+    public long FreshFileBytes { get; init; }
 
     /// <summary>Gets the part of <see cref="FreshBytes"/> in full files.</summary>
     public long FullBytes { get; init; }
@@ -50,7 +59,7 @@ internal readonly record struct RingUsage
     {
         get
         {
-            long wanted = Math.Min(Math.Clamp(TotalBytes, Limits.JournalFileBytesMin, Limits.JournalFileBytesMax), Capacity / 8);
+            long wanted = Math.Min(Math.Clamp(TotalBytes, Limits.JournalFileBytesMin, Limits.JournalFileBytesMax), Capacity / FileShare);
             return TotalBytes + wanted > Capacity ? 0 : (int)wanted & -Limits.BlockBytes;
         }
     }

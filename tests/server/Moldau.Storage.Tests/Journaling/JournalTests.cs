@@ -66,17 +66,18 @@ public sealed class JournalTests
     }
 
     [Theory]
-    [InlineData(false, 2)]
-    [InlineData(true, 3)]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("category", "full")]
-    public async Task A_large_ring_is_replayed_in_parts(bool isCompressible, int parts)
+    public async Task A_ring_grows_by_its_stored_frames_and_is_replayed_in_parts(bool isCompressible)
     {
         PartitionLog log = (await WriteAsync(journalBytes: 512 << 20))["a", 0];
         for (int i = 0; i < 250; i++)
             log.AppendAsLeader(isCompressible ? TestBatch.Sized(200_000) : JournalDisk.Noise(200_000), Client);
+        Assert.Equal(isCompressible, log.Directory.Journal.Usage.TotalBytes < log.SizeInBytes / 5);
         CutPower(log);
 
-        Assert.Equal(parts, disk.Journal().ReadEntries().Count());
+        Assert.Equal(2, disk.Journal().ReadEntries().Count());
         Assert.Equal(Records + 250, await EndAfterStartAsync());
     }
 
