@@ -50,7 +50,8 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         if (options.FormatsOnStart && !wasFormatted)
         {
             RequireKnownCluster(options);
-            if (options.Values.Get(QuorumKeys.ControllerQuorumVoters) is { Count: > 1 })
+            IReadOnlyList<string> voters = options.Values.Get(QuorumKeys.ControllerQuorumVoters) ?? [];
+            if (voters.Any(voter => ControllerAddress.ParseVoter(voter).Id != options.NodeId))
             {
                 found = await findCluster();
                 membership = found?.Membership ?? ClusterMembership.Proposed;

@@ -4,7 +4,7 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Tests.Quorum;
 
-/// <summary>Tests the replacement of <c>controller.quorum.voters</c> by <c>controller.quorum.bootstrap.servers</c>.</summary>
+/// <summary>Tests <c>controller.quorum.voters</c>, and its replacement by <c>controller.quorum.bootstrap.servers</c>.</summary>
 public sealed class StaticVoterTests
 {
     private static readonly (string, string)[] WithoutVoters =
@@ -55,6 +55,14 @@ public sealed class StaticVoterTests
             );
 
             await cluster.Node(1).Context.Metadata.WaitUntilAsync(static image => image.Cluster.IsActive(1));
+        });
+
+    [Fact]
+    public void A_new_broker_takes_the_cluster_id_of_the_only_voter() => ClusterWorld.Run(1, 1, 1, static async cluster =>
+        {
+            await cluster.StartAllAsync(1, 2);
+
+            Assert.Equal(cluster.Node(2).ClusterId, cluster.Node(1).ClusterId);
         });
 
     private static async Task UpgradeAsync(ClusterWorld cluster)
