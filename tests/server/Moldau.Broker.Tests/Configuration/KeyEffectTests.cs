@@ -20,6 +20,9 @@ public sealed class KeyEffectTests
         "ssl.truststore.type",
     ];
 
+    // The classes beside the declarations that give keys their effect.
+    private static readonly string[] Readers = [nameof(GuardClasses), nameof(SchemaKeys)];
+
     [Fact]
     public void Only_keys_with_an_effect_are_read()
     {
@@ -95,7 +98,10 @@ public sealed class KeyEffectTests
             .EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(file =>
                 !Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar).Contains("obj")
-                && !file.Contains(Path.Combine("Moldau.Metadata", "Configuration"), StringComparison.Ordinal)
+                && (
+                    !file.Contains(Path.Combine("Moldau.Metadata", "Configuration"), StringComparison.Ordinal)
+                    || Readers.Contains(Path.GetFileNameWithoutExtension(file))
+                )
             );
         return string.Join('\n', files.Select(File.ReadAllText));
     }
