@@ -17,7 +17,7 @@ public sealed class Servers : IAsyncDisposable
             "wal_level = logical",
             "fsync = off",
             "autovacuum = off",
-            "max_replication_slots = 200",
+            "max_replication_slots = 1000",
             "max_wal_senders = 50",
             .. settings,
         ]);
