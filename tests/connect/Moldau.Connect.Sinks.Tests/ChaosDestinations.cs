@@ -14,9 +14,6 @@ internal enum Keeps
 
     /// <summary>The last record of each key.</summary>
     Last,
-
-    /// <summary>One record of each key, because a zombie may write an old one.</summary>
-    Keys,
 }
 
 /// <summary>Represents one sink in one mode, and how to read the key and the number of each record that its destination has.</summary>
@@ -92,7 +89,7 @@ internal sealed class ChaosDestinations : IAsyncDisposable
         if (search is null)
             yield break;
         yield return Index($"{topic}_versions", Keeps.Last, "write.method=insert");
-        yield return Index($"{topic}_merges", Keeps.Keys, "write.method=upsert");
+        yield return Index($"{topic}_merges", Keeps.Last, "write.method=upsert");
         yield return Index($"{topic}_events", Keeps.All, "key.ignore=true");
     }
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
+using Moldau.Connect.Sinks.Elasticsearch;
 using Moldau.Processes;
 
 namespace Moldau.Connect.Sinks.Tests;
@@ -10,6 +12,7 @@ public sealed class ElasticsearchSinkTests : IDisposable
 {
     private readonly HttpListener server = new();
     private readonly string url = $"http://127.0.0.1:{FreePorts.NextRange(1)}/";
+    private readonly FakeTimeProvider clock = new();
     private readonly List<string> bulks = [];
     private Func<string[], (int Status, string[] Items)> answer = static ids => (200, [.. ids.Select(static _ => "201")]);
 
@@ -103,6 +106,36 @@ public sealed class ElasticsearchSinkTests : IDisposable
         Assert.Empty(sink.DeadLetters);
     }
 
+    [Fact]
+    public async Task A_task_that_was_frozen_until_its_partition_moved_sends_no_upsert()
+    {
+        await using SinkTaskDriver zombie = await Sink("write.method=upsert").Started();
+        await zombie.PutAsync([OrderAt(0, 1, "a")]);
+        clock.Advance(TimeSpan.FromSeconds(10));
+        zombie.IsFenced = true;
+
+        await Assert.ThrowsAsync<RetriableException>(() => zombie.PutAsync([OrderAt(1, 2, "old")]));
+
+        Assert.Equal(["1"], bulks);
+    }
+
+    [Theory]
+    [InlineData(4, 3)]
+    [InlineData(5, 2)]
+    public async Task A_request_stays_incomplete_if_its_lease_ends_while_it_is_sent(int seconds, int bytes)
+    {
+        await using SinkTaskDriver context = Sink();
+        Lease lease = new(context);
+        await lease.RenewAsync(default);
+        using LeasedContent content = new(new byte[3], lease);
+        using MemoryStream sent = new();
+        clock.Advance(TimeSpan.FromSeconds(seconds));
+
+        Exception? failure = await Xunit.Record.ExceptionAsync(() => content.CopyToAsync(sent));
+
+        Assert.Equal((bytes, bytes < 3, bytes < 3), ((int)sent.Length, failure is HttpRequestException, content.IsWithheld));
+    }
+
     private SinkTaskDriver Sink(params string[] settings) =>
         new(
             new ConnectPlugins().AddSinks(),
@@ -113,7 +146,10 @@ public sealed class ElasticsearchSinkTests : IDisposable
                 "retry.backoff.ms=0",
                 .. settings,
             ])
-        );
+        )
+        {
+            Time = clock,
+        };
 
     private async Task ServeAsync()
     {

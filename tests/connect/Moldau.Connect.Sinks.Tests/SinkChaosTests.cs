@@ -53,12 +53,9 @@ public sealed partial class SinkChaosTests : IAsyncLifetime
     private static partial Regex KnownCause();
 
     private static bool IsComplete(Keeps keeps, IEnumerable<(int Id, long Number)> records, List<(int Id, long Number)> stored) =>
-        keeps switch
-        {
-            Keeps.All => records.Order().SequenceEqual(stored.Order()),
-            Keeps.Last => records.GroupBy(static record => record.Id).Select(static key => key.Max()).Order().SequenceEqual(stored.Order()),
-            _ => records.Select(static record => record.Id).Distinct().Order().SequenceEqual(stored.Select(static row => row.Id).Order()),
-        };
+        (keeps == Keeps.All ? records : records.GroupBy(static record => record.Id).Select(static key => key.Max()))
+            .Order()
+            .SequenceEqual(stored.Order());
 
     // A sink that waits has nothing twice, and has each earlier record or a later one of its key.
     private static bool IsIntact(Keeps keeps, (int Id, long Number)[] before, List<(int Id, long Number)> stored) =>

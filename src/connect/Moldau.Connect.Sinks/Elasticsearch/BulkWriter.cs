@@ -9,7 +9,7 @@ namespace Moldau.Connect.Sinks.Elasticsearch;
 /// The items of a bulk request fail one by one. After a failure of the system, that item and all after it are sent again, also those that
 /// have succeeded, so that the last write of each key is its newest value.
 /// </remarks>
-internal sealed class BulkWriter(SearchClient client, SearchSettings settings, Indexes indexes, ISinkTaskContext context)
+internal sealed class BulkWriter(SearchClient client, SearchSettings settings, Indexes indexes, Lease lease, ISinkTaskContext context)
 {
     private const string BulkPath = "/_bulk?filter_path=error,errors,items.*.status,items.*.error.type,items.*.error.reason";
 
@@ -60,13 +60,17 @@ internal sealed class BulkWriter(SearchClient client, SearchSettings settings, I
         int retries = 0;
         while (actions.Length > 0)
         {
-            SearchAnswer answer = await client.SendAsync(HttpMethod.Post, BulkPath, BodyOf(actions), cancellation);
-            if (answer.Status == 413)
+            await lease.RenewAsync(cancellation);
+            SearchAnswer? answer = await client.SendBulkAsync(BulkPath, BodyOf(actions), lease, cancellation);
+            // A smaller request also gets through a slow link within its lease.
+            if (answer?.Status == 413 || (answer is null && actions.Length > 1))
             {
                 await SplitAsync(actions, cancellation);
                 return;
             }
-            (int done, string? failure) = await SettleAsync(actions, answer, cancellation);
+            (int done, string? failure) = answer is null
+                ? (0, "a commit and the upload of one document take more than 5 s together")
+                : await SettleAsync(actions, answer.Value, cancellation);
             actions = actions[done..];
             retries = done > 0 ? 0 : retries + 1;
             if (retries > settings.RetriesMax)

@@ -9,6 +9,7 @@ internal sealed class ElasticsearchSinkTask : SinkTask
     private SearchSettings settings = null!;
     private Documents documents = null!;
     private Indexes indexes = null!;
+    private Lease lease = null!;
     private BulkWriter writer = null!;
     private SearchClient? client;
     private long ignored;
@@ -21,7 +22,8 @@ internal sealed class ElasticsearchSinkTask : SinkTask
         documents = new(settings, mappings);
         client = new(config, context);
         indexes = new(client, settings, mappings, context);
-        writer = new(client, settings, indexes, context);
+        lease = new(context);
+        writer = new(client, settings, indexes, lease, context);
         return default;
     }
 
@@ -33,6 +35,7 @@ internal sealed class ElasticsearchSinkTask : SinkTask
 
     public override async ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
     {
+        lease.Cover(records);
         List<BulkAction> bulk = [];
         long bytes = 0;
         foreach (SinkRecord record in records)

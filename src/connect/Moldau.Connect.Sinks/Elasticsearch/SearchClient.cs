@@ -68,17 +68,37 @@ internal sealed class SearchClient : IDisposable
     /// <exception cref="RetriableException">No node answers.</exception>
     public async Task<SearchAnswer> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
+        ReadOnlyMemory<byte> encoded = compresses && !body.IsEmpty ? Compress(body.Span) : body;
+        SearchAnswer? answer = await SendToAnyNodeAsync(method, path, Content, cancellation);
+        return answer!.Value;
+
+        HttpContent? Content() => body.IsEmpty ? null : Typed(new ReadOnlyMemoryContent(encoded), "json");
+    }
+
+    /// <summary>Sends a bulk request. Returns null if the lease has ended before its last byte, so that the cluster has not taken it.</summary>
+    /// <exception cref="RetriableException">No node answers.</exception>
+    public Task<SearchAnswer?> SendBulkAsync(string path, ReadOnlyMemory<byte> body, Lease lease, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> encoded = compresses ? Compress(body.Span) : body;
+        return SendToAnyNodeAsync(HttpMethod.Post, path, () => Typed(new LeasedContent(encoded, lease), "x-ndjson"), cancellation);
+    }
+
+    public void Dispose() => http.Dispose();
+
+    private async Task<SearchAnswer?> SendToAnyNodeAsync(HttpMethod method, string path, Func<HttpContent?> content, CancellationToken cancellation)
+    {
         for (int attempt = 1; ; attempt++)
         {
+            using HttpRequestMessage request = new(method, nodes[current] + path) { Content = content() };
             try
             {
-                using HttpRequestMessage request = new(method, nodes[current] + path)
-                {
-                    Content = body.IsEmpty ? null : ContentOf(path, body),
-                };
                 using HttpResponseMessage response = await http.SendAsync(request, cancellation);
                 if (response.StatusCode is not (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable) || attempt == nodes.Length)
-                    return new((int)response.StatusCode, Parse(await response.Content.ReadAsByteArrayAsync(cancellation)));
+                    return new SearchAnswer((int)response.StatusCode, Parse(await response.Content.ReadAsByteArrayAsync(cancellation)));
+            }
+            catch (HttpRequestException) when (request.Content is LeasedContent { IsWithheld: true })
+            {
+                return null;
             }
             catch (Exception failure)
                 when (failure is HttpRequestException || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))
@@ -93,14 +113,9 @@ internal sealed class SearchClient : IDisposable
         }
     }
 
-    public void Dispose() => http.Dispose();
-
-    private ReadOnlyMemoryContent ContentOf(string path, ReadOnlyMemory<byte> body)
+    private HttpContent Typed(HttpContent content, string subtype)
     {
-        ReadOnlyMemoryContent content = new(compresses ? Compress(body.Span) : body);
-        content.Headers.ContentType = new MediaTypeHeaderValue(
-            path.StartsWith("/_bulk", StringComparison.Ordinal) ? "application/x-ndjson" : "application/json"
-        );
+        content.Headers.ContentType = new MediaTypeHeaderValue("application/" + subtype);
         if (compresses)
             content.Headers.ContentEncoding.Add("gzip");
         return content;
