@@ -8,7 +8,14 @@ public class ConnectException(string message, Exception? inner = null) : Excepti
 /// <summary>Represents a fault of one record, which <c>errors.tolerance=all</c> skips or sends to the dead letter topic.</summary>
 /// <param name="message">What is wrong with the record.</param>
 /// <param name="inner">The cause.</param>
-public sealed class DataException(string message, Exception? inner = null) : ConnectException(message, inner);
+public sealed class DataException(string message, Exception? inner = null) : ConnectException(message, inner)
+{
+    /// <summary>
+    /// Gets whether every record with this schema has the fault. If a transformation of a sink says so, the task waits at the record instead
+    /// of skipping it.
+    /// </summary>
+    public bool BlamesSchema { get; init; }
+}
 
 /// <summary>
 /// Represents a failure of another system that may pass: it is down, full, or refuses the login. The worker shows the message in the task's

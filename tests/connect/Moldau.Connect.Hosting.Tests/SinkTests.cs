@@ -195,6 +195,24 @@ public sealed class SinkTests
     }
 
     [Fact]
+    public async Task A_transformation_that_refuses_a_schema_makes_the_task_wait_instead_of_dropping_the_topic()
+    {
+        await using Scene scene = await StartAsync(Row("id"), Row("ID"), Row("id"));
+        string[] extraction = ["transforms=x", "transforms.x.type=ExtractField$Value", "transforms.x.field=id"];
+        await scene.PutAsync("k", [.. Tolerant, "value.converter=JsonConverter", .. extraction]);
+
+        string trace = await scene.TraceAsync("k", "RESTARTING");
+
+        Assert.Matches("offset 1 of in-0 does not fit: .*ExtractField.* has no field 'id'.*connector skip k in 0 1 ", trace);
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":1}""");
+        Assert.Equal(["7"], scene.Sink.Values);
+        Assert.Empty(await scene.Kafka.ReadAllAsync("dead"));
+
+        static string Row(string field) =>
+            $$$"""{"schema":{"type":"struct","fields":[{"field":"{{{field}}}","type":"int32"}]},"payload":{"{{{field}}}":7}}""";
+    }
+
+    [Fact]
     public async Task A_note_reaches_the_next_task_and_a_reset_of_the_offsets_removes_it()
     {
         const string Body = """{"offsets":[{"partition":{"kafka_topic":"in","kafka_partition":0},"offset":{"kafka_offset":1}}]}""";

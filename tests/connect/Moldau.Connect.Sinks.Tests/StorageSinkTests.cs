@@ -292,6 +292,9 @@ public sealed class StorageSinkTests : IDisposable
     [Theory]
     [InlineData("no field 'Item'", ByItem, "partition.field.name=Item")]
     [InlineData("no field 'at'", "partitioner.class=DailyPartitioner", "timestamp.extractor=RecordField", "timestamp.field=at")]
+    [InlineData("no field 'ID'", "transforms=x", "transforms.x.type=ExtractField$Value", "transforms.x.field=ID")]
+    [InlineData("no field 'ID'", "transforms=x", "transforms.x.type=ValueToKey", "transforms.x.fields=ID")]
+    [InlineData("expected a struct", "transforms=x", "transforms.x.type=ReplaceField$Key", "transforms.x.exclude=a")]
     [InlineData("needs bytes", "format.class=ByteArrayFormat")]
     public async Task A_configuration_that_fits_no_record_of_a_schema_skips_none(string cause, params string[] settings)
     {

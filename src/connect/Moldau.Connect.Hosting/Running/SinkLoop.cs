@@ -98,8 +98,13 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
 
     public SinkAssignment AssignmentOf(TopicPartition partition) => open.AssignmentOf(partition);
 
-    public async ValueTask<SinkTopic> DescribeTopicAsync(string topic, CancellationToken cancellation) =>
-        await open.DescribeAsync(topic, cancellation);
+    public async ValueTask<SinkTopic> DescribeTopicAsync(string topic, CancellationToken cancellation)
+    {
+        SinkTopic described = await open.DescribeAsync(topic, cancellation);
+        // Code of the task must not run on the thread of a socket.
+        await Task.Yield();
+        return described;
+    }
 
     public void Seek(TopicPartition partition, long offset)
     {
@@ -116,8 +121,10 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     public async ValueTask FlushDeadLettersAsync(CancellationToken cancellation)
     {
         Task flush = deadLetters.FlushAsync();
-        if (!flush.IsCompletedSuccessfully)
-            await job.WatchAsync(flush, "Kafka has not acknowledged the dead letters for 10 s");
+        if (flush.IsCompletedSuccessfully)
+            return;
+        await job.WatchAsync(flush, "Kafka has not acknowledged the dead letters for 10 s");
+        await Task.Yield();
     }
 
     public async ValueTask CommitAsync(IReadOnlyDictionary<TopicPartition, long> offsets, CancellationToken cancellation)
@@ -295,7 +302,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     {
         originals = null;
         skipped.Clear();
-        (int count, RetriableException? outage) = await DecodeAsync();
+        (int count, ConnectException? obstacle) = await DecodeAsync();
         try
         {
             if (!job.IsPaused || count > 0)
@@ -303,17 +310,19 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         }
         catch (MismatchException mismatch)
         {
-            throw WaitAt(mismatch);
+            throw await WaitAtAsync(OriginalOf(mismatch.Record, mismatch), mismatch.Message);
         }
 
+        if (obstacle is DataException fault)
+            throw await WaitAtAsync(polled[count], $"{codec.Stage.ClassName} refuses its schema: {fault.Message}");
         Advance(count);
         job.ReportAlive(count > 0, FindWait());
-        if (outage is not null)
+        if (obstacle is not null)
         {
             // The rest is read again after the pause, during which the consumer keeps its place in the group.
             foreach (ConsumedRecord first in polled.Skip(count).DistinctBy(static record => record.Partition))
                 seeks.TryAdd(first.Partition, first.Offset);
-            retry = (Time.GetTimestamp(), job.ReportRetry(outage));
+            retry = (Time.GetTimestamp(), job.ReportRetry(obstacle));
         }
 
         polled = [];
@@ -323,19 +332,19 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     }
 
     // The commit then stands exactly at the record, which lets "moldau connector skip" pass that record and no other.
-    private RetriableException WaitAt(MismatchException mismatch)
+    private async Task<RetriableException> WaitAtAsync(ConsumedRecord stray, string cause)
     {
-        ConsumedRecord stray = OriginalOf(mismatch.Record, mismatch);
+        await task.FlushAsync(stray.Partition, job.Abandoning);
         int index = batch.FindIndex(record => record.Origin == stray.Partition && record.Offset == stray.Offset);
-        batch.RemoveRange(index, batch.Count - index);
+        if (index >= 0)
+            batch.RemoveRange(index, batch.Count - index);
         Advance(polled.TakeWhile(record => record.Partition != stray.Partition || record.Offset != stray.Offset).Count());
         positions[stray.Partition] = stray.Offset;
         string partition = stray.Partition.Partition.ToString(CultureInfo.InvariantCulture);
         string offset = stray.Offset.ToString(CultureInfo.InvariantCulture);
         return new(
-            $"the record at offset {stray.Offset} of {stray.Partition} does not fit: {mismatch.Message}. To skip only this record, run: "
-                + $"moldau connector skip {Quoted(ConnectorName)} {stray.Partition.Topic} {partition} {offset} --connect {job.Worker.Url}",
-            mismatch
+            $"the record at offset {stray.Offset} of {stray.Partition} does not fit: {cause}. To skip only this record, run: "
+                + $"moldau connector skip {Quoted(ConnectorName)} {stray.Partition.Topic} {partition} {offset} --connect {job.Worker.Url}"
         );
     }
 
@@ -377,7 +386,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     }
 
     // Returns how many of the polled records are in the batch, filtered out or skipped, and why the others are not.
-    private async ValueTask<(int Count, RetriableException? Outage)> DecodeAsync()
+    private async ValueTask<(int Count, ConnectException? Obstacle)> DecodeAsync()
     {
         for (int i = 0; i < polled.Count; i++)
         {
@@ -386,7 +395,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
                 if (await codec.DecodeAsync(polled[i], job.Abandoning) is { } record)
                     batch.Add(record);
             }
-            catch (RetriableException e)
+            catch (ConnectException e) when (e is RetriableException or DataException { BlamesSchema: true })
             {
                 return (i, e);
             }

@@ -47,30 +47,11 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         return default;
     }
 
-    public override async ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
-    {
-        hasFailed = true;
-        MismatchException? mismatch;
-        try
-        {
-            mismatch = await RotateAndAddAsync(records, cancellation);
-        }
-        catch (ObjectStoreException failure)
-        {
-            throw new RetriableException(failure.Message, failure);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new RetriableException(
-                $"the open files need more than {OpenFileSet.MemoryBytesMax >> 20} MiB, and the temporary folder fails: {failure.Message}",
-                failure
-            );
-        }
-        hasFailed = false;
-        context.SetGauge("open_files", files.Count);
-        if (mismatch is not null)
-            throw mismatch;
-    }
+    public override ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation) =>
+        GuardAsync(() => RotateAndAddAsync(records, cancellation));
+
+    public override ValueTask FlushAsync(TopicPartition partition, CancellationToken cancellation) =>
+        GuardAsync(() => writer.WriteAsync(partition, cancellation));
 
     public override ValueTask<IReadOnlyDictionary<TopicPartition, long>> PreCommitAsync(
         IReadOnlyDictionary<TopicPartition, long> offsets,
@@ -99,30 +80,52 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         return base.DisposeAsync();
     }
 
-    // The clock is read once, and first ends the files that are due. So all records of the open files have the same folder by the clock.
-    private async ValueTask<MismatchException?> RotateAndAddAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
+    // Runs work that may begin uploads, and waits for them also if it fails.
+    private async ValueTask GuardAsync(Func<Task> work)
     {
-        long nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        hasFailed = true;
         try
         {
-            foreach ((TopicPartition partition, OpenPartition open) in files.Partitions.ToArray())
+            try
             {
-                if (writer.UnfinishedCut(partition) is null && rotation.IsDue(open, nowMs))
-                    await writer.WriteAsync(partition, cancellation);
+                await work();
             }
-            foreach (SinkRecord record in records)
-                await AddAsync(record, nowMs, cancellation);
-            return null;
+            finally
+            {
+                await uploads.FinishAsync();
+            }
         }
-        catch (MismatchException mismatch)
+        catch (MismatchException)
         {
-            await writer.WriteAsync(mismatch.Record.Origin, cancellation);
-            return mismatch;
+            hasFailed = false;
+            throw;
         }
-        finally
+        catch (ObjectStoreException failure)
         {
-            await uploads.FinishAsync();
+            throw new RetriableException(failure.Message, failure);
         }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new RetriableException(
+                $"the open files need more than {OpenFileSet.MemoryBytesMax >> 20} MiB, and the temporary folder fails: {failure.Message}",
+                failure
+            );
+        }
+        hasFailed = false;
+        context.SetGauge("open_files", files.Count);
+    }
+
+    // The clock is read once, and first ends the files that are due. So all records of the open files have the same folder by the clock.
+    private async Task RotateAndAddAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
+    {
+        long nowMs = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach ((TopicPartition partition, OpenPartition open) in files.Partitions.ToArray())
+        {
+            if (writer.UnfinishedCut(partition) is null && rotation.IsDue(open, nowMs))
+                await writer.WriteAsync(partition, cancellation);
+        }
+        foreach (SinkRecord record in records)
+            await AddAsync(record, nowMs, cancellation);
     }
 
     private async ValueTask AddAsync(SinkRecord record, long nowMs, CancellationToken cancellation)

@@ -10,18 +10,31 @@ public sealed class SchemaCache<T>(Func<Schema, T> derive, int capacity = 1000)
     private (Schema? Schema, T Derived) last;
 
     /// <summary>Returns what was derived from a schema, or derives it now.</summary>
+    /// <exception cref="DataException">Nothing can be derived from it. The exception blames the schema.</exception>
     public T Get(Schema schema)
     {
         if (ReferenceEquals(last.Schema, schema))
             return last.Derived;
         if (!derived.TryGetValue(schema, out T? result))
         {
-            result = derive(schema);
+            result = Derive(schema);
             if (derived.Count >= capacity)
                 derived.Clear();
             derived[schema] = result;
         }
         last = (schema, result);
         return result;
+    }
+
+    private T Derive(Schema schema)
+    {
+        try
+        {
+            return derive(schema);
+        }
+        catch (DataException fault) when (!fault.BlamesSchema)
+        {
+            throw new DataException(fault.Message, fault) { BlamesSchema = true };
+        }
     }
 }

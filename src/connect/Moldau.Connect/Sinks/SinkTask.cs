@@ -35,6 +35,12 @@ public abstract class SinkTask : IAsyncDisposable
         CancellationToken cancellation
     ) => new(offsets);
 
+    /// <summary>
+    /// Makes the records of a partition that were put durable now. The worker calls it before it waits at a record that does not fit, so that
+    /// the commit can reach that record.
+    /// </summary>
+    public virtual ValueTask FlushAsync(TopicPartition partition, CancellationToken cancellation) => default;
+
     /// <summary>Forgets partitions that this task no longer owns, after their last commit. Their next owner gets the uncommitted records again.</summary>
     public virtual ValueTask CloseAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) => default;
 

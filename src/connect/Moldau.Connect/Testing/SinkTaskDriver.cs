@@ -57,13 +57,18 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
         skippedInBatch.Clear();
         try
         {
-            await Started(task).PutAsync(await TransformAsync(read, cancellation), cancellation);
+            List<SinkRecord> batch = [];
+            MismatchException? untransformed = await TransformAsync(read, batch, cancellation);
+            await Started(task).PutAsync(batch, cancellation);
+            if (untransformed is not null)
+                throw untransformed;
         }
         catch (MismatchException mismatch)
         {
             SinkRecord stray = mismatch.Record;
             Advance(read.TakeWhile(record => (record.Origin, record.Offset) != (stray.Origin, stray.Offset)));
             positions[stray.Origin] = stray.Offset;
+            await Started(task).FlushAsync(stray.Origin, cancellation);
             await CommitAsync(cancellation);
             throw;
         }
@@ -159,9 +164,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
             await Started(task).OpenAsync(assigned, cancellation);
     }
 
-    private async Task<List<SinkRecord>> TransformAsync(SinkRecord[] records, CancellationToken cancellation)
+    // Fills the batch up to the first record whose schema a transformation refuses.
+    private async Task<MismatchException?> TransformAsync(SinkRecord[] records, List<SinkRecord> batch, CancellationToken cancellation)
     {
-        List<SinkRecord> batch = [];
         foreach (SinkRecord record in records)
         {
             try
@@ -169,12 +174,16 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
                 if (Transformations.Apply(record) is { } transformed)
                     batch.Add(transformed);
             }
+            catch (DataException fault) when (fault.BlamesSchema)
+            {
+                return new(record, $"{Transformations.CurrentClass} refuses its schema: {fault.Message}");
+            }
             catch (DataException fault)
             {
                 await ReportAsync(record, fault, cancellation);
             }
         }
-        return batch;
+        return null;
     }
 
     private void Advance(IEnumerable<SinkRecord> handled)

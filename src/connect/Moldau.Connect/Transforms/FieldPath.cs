@@ -21,7 +21,7 @@ internal sealed class FieldPath(string text, bool isNested)
 
     public Schema SchemaIn(Schema schema) =>
         steps.Aggregate(schema, (outer, step) =>
-            outer.Field(step)?.Schema ?? throw new DataException($"the schema {schema} has no field '{text}'")
+            outer.Field(step)?.Schema ?? throw new DataException($"the schema {schema} has no field '{text}'") { BlamesSchema = true }
         );
 
     public object? ValueIn(SchemaAndValue data, Func<Struct, Field, object?> read)

@@ -92,7 +92,10 @@ internal sealed class TimestampConverter
     private object? Convert(object? value, Schema? source) =>
         source is null or { Type: DataType.String or DataType.Int64 } or { Logical: LogicalType.Date or LogicalType.Time }
             ? Convert(value)
-            : throw new DataException($"a time must be a string, an int64, or a Date, Time or Timestamp, but its schema is {source}");
+            : throw new DataException($"a time must be a string, an int64, or a Date, Time or Timestamp, but its schema is {source}")
+            {
+                BlamesSchema = true,
+            };
 
     private Struct ConvertField(Struct content, Schema schema) =>
         Transforming.Fill(schema, field =>

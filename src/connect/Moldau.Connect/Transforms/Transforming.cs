@@ -33,7 +33,11 @@ internal static class Transforming
         isKey ? record with { KeySchema = data.Schema, Key = data.Value } : record with { ValueSchema = data.Schema, Value = data.Value };
 
     public static Struct AsStruct(object? value) =>
-        value as Struct ?? throw new DataException($"expected a struct, because the record has a schema, but found {Describe(value)}");
+        value as Struct
+        ?? throw new DataException($"expected a struct, because the record has a schema, but found {Describe(value)}")
+        {
+            BlamesSchema = value is not null,
+        };
 
     public static IReadOnlyDictionary<object, object?> AsMap(object? value) =>
         value as IReadOnlyDictionary<object, object?>
