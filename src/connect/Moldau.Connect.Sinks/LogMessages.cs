@@ -11,8 +11,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         EventId = 12300,
         Level = LogLevel.Warning,
-        Message = "The offset of {Partition} was reset or has expired, so the task does not continue at the offset "
-            + "{Stored} that the database has"
+        Message = "The offset of {Partition} was reset, so the task does not continue at the offset " + "{Stored} that the database has"
     )]
     public static partial void OffsetReset(this ILogger logger, TopicPartition partition, long stored);
 

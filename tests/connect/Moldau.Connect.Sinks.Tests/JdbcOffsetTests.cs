@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
+using Moldau.Connect.Configuration;
 using Moldau.Processes;
+using Moldau.Protocol;
 using Npgsql;
 
 namespace Moldau.Connect.Sinks.Tests;
@@ -95,6 +97,9 @@ public sealed partial class JdbcOffsetTests(PostgresFixture postgres) : Postgres
         SinkRecord[] records = OrdersFrom(0, 3);
         await using SinkTaskDriver sink = await Sink(Inserts).Started();
         await sink.PutAsync(records);
+        await using var connector = (SinkConnector)new ConnectPlugins().AddSinks().CreateConnector("JdbcSink");
+        ConnectConfig config = connector.Config.Parse(Config(UrlAt(Server.Port), "connection.user=postgres"));
+        await connector.AlterOffsetsAsync(config, sink, new Dictionary<TopicPartition, long?> { [Orders] = offset }, default);
         Commits.Clear();
         if (offset is not null)
             Commits[Orders] = new(offset.Value, Note: null);
@@ -103,6 +108,26 @@ public sealed partial class JdbcOffsetTests(PostgresFixture postgres) : Postgres
         Commits[Orders] = Commits[Orders] with { Offset = offset ?? 0 };
         await RestartAsync(sink, records);
 
+        Assert.Equal(rows, (await Rows()).Count);
+    }
+
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 7)]
+    public async Task Inserts_wait_if_their_offsets_have_expired_until_an_operator_decides(bool continues, int rows)
+    {
+        await using SinkTaskDriver sink = await Sink(Inserts).Started();
+        await sink.PutAsync(OrdersFrom(0, 3));
+        Commits.Clear();
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => RestartAsync(sink, OrdersFrom(0, 4)));
+        if (continues)
+            Commits[Orders] = new(3, Note: null);
+        else
+            await Sql(Advice().Match(wait.Message).Value);
+        await RestartAsync(sink, OrdersFrom(0, 4));
+
+        Assert.Contains("before offset 3", wait.Message, StringComparison.Ordinal);
         Assert.Equal(rows, (await Rows()).Count);
     }
 

@@ -33,10 +33,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         this.context = context;
         settings = connector.SettingsOf(config);
         settings.Check();
-        source = new NpgsqlSlimDataSourceBuilder(new JdbcUrl(settings, context).Settings.ConnectionString)
-            .EnableTransportSecurity()
-            .EnableArrays()
-            .Build();
+        source = new JdbcUrl(settings, context).CreateSource();
         connection = source.CreateConnection();
         await GuardAsync(() => connection.OpenAsync(cancellation));
         mapping = new(settings, connection.Database, context.Logger);

@@ -55,6 +55,9 @@ internal sealed class JdbcUrl
 
     public List<string> IgnoredParameters { get; } = [];
 
+    public NpgsqlDataSource CreateSource() =>
+        new NpgsqlSlimDataSourceBuilder(Settings.ConnectionString).EnableTransportSecurity().EnableArrays().Build();
+
     private void Apply(string name, string value)
     {
         switch (name.ToLowerInvariant())

@@ -15,12 +15,42 @@ namespace Moldau.Connect.Sinks.Jdbc;
 /// </remarks>
 internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings settings, ISinkTaskContext context)
 {
-    private readonly string table = string.Join('.', settings.OffsetsTable.Split('.').Select(Identifier));
+    private readonly string table = NameOf(settings);
     private readonly Dictionary<TopicPartition, PartitionOffset> offsets = [];
 
     private string Creation =>
         $"CREATE TABLE IF NOT EXISTS {table} (consumer_group text, topic text, topic_id text, partition integer, run text NOT NULL, "
         + "next_offset bigint NOT NULL, record_timestamp bigint, PRIMARY KEY (consumer_group, topic, topic_id, partition))";
+
+    /// <summary>Forgets the offsets of some partitions of a group, or without any, of all.</summary>
+    public static async Task ResetAsync(
+        NpgsqlConnection connection,
+        JdbcSettings settings,
+        string group,
+        TopicPartition[] partitions,
+        CancellationToken cancellation
+    )
+    {
+        await using NpgsqlBatch batch = Commands.Transaction(connection);
+        batch.BatchCommands.Add(
+            Commands.Of(
+                $"UPDATE {NameOf(settings)} SET run = '', next_offset = -1 "
+                    + "WHERE consumer_group = $1 AND (cardinality($2) = 0 OR (topic, partition) IN (SELECT * FROM unnest($2, $3)))",
+                group,
+                partitions.Select(static partition => partition.Topic).ToArray(),
+                partitions.Select(static partition => partition.Partition).ToArray()
+            )
+        );
+        try
+        {
+            await batch.ExecuteNonQueryAsync(cancellation);
+        }
+        catch (PostgresException absence)
+            when (absence.SqlState is PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.InvalidSchemaName)
+        {
+            // No task has run yet.
+        }
+    }
 
     /// <summary>Reads the offsets of partitions, and makes the worker continue there.</summary>
     public async Task OpenAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
@@ -106,11 +136,22 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
         return verified.ToDictionary(static each => each.Key, each => offsets[each.Key].Stored.Next);
     }
 
+    private static string NameOf(JdbcSettings settings) => string.Join('.', settings.OffsetsTable.Split('.').Select(Identifier));
+
     private string TopicIdOf(TopicPartition partition) => context.AssignmentOf(partition).Topic.Id.ToString();
 
     private void Open(TopicPartition partition, StoredOffset stored)
     {
         SinkAssignment assignment = context.AssignmentOf(partition);
+        // Only inserts do harm when they are repeated.
+        if (assignment.Commit is null && stored.Next > 0 && settings.InsertMode == InsertMode.Insert)
+        {
+            throw new RetriableException(
+                $"the database has the records of {partition} before offset {stored.Next}, but the group's offset has expired or was deleted. "
+                    + $"To continue there, stop the connector and set that offset. To insert the records again, run: DELETE FROM {table} "
+                    + $"WHERE consumer_group = {Literal(context.GroupId)} AND topic = {Literal(partition.Topic)};"
+            );
+        }
         string run = assignment.Commit?.Note ?? RandomNumberGenerator.GetHexString(16, lowercase: true);
         PartitionOffset offset = new(partition, assignment.Topic.Id, run, stored);
         offsets[partition] = offset;

@@ -1,4 +1,6 @@
+using System.Net.Sockets;
 using Moldau.Protocol;
+using Npgsql;
 
 namespace Moldau.Connect.Sinks.Jdbc;
 
@@ -25,13 +27,33 @@ internal abstract class PostgresSinkConnector : SinkConnector
             ));
         });
 
-    // The next task finds the reset in the group, and the offsets in the database then no longer count.
-    public override ValueTask<bool> AlterOffsetsAsync(
+    // The next task finds an altered offset in the group. One that was removed looks like one that has expired, so it is removed here too.
+    public override async ValueTask<bool> AlterOffsetsAsync(
         ConnectConfig config,
         IConnectorContext context,
         IReadOnlyDictionary<TopicPartition, long?> offsets,
         CancellationToken cancellation
-    ) => new(true);
+    )
+    {
+        JdbcSettings settings = SettingsOf(config);
+        TopicPartition[] removed = [.. from each in offsets where each.Value is null select each.Key];
+        // A reset of all offsets lists none if they have expired.
+        bool removesAny = removed.Length > 0 || offsets.Count == 0;
+        if (!removesAny || settings is not { Guarantee: DeliveryGuarantee.ExactlyOnce, InsertMode: InsertMode.Insert })
+            return true;
+        string group = config.Originals.GetValueOrDefault("consumer.override.group.id")?.Trim() ?? $"connect-{context.ConnectorName}";
+        try
+        {
+            await using NpgsqlDataSource source = new JdbcUrl(settings, context).CreateSource();
+            await using NpgsqlConnection connection = await source.OpenConnectionAsync(cancellation);
+            await OffsetTable.ResetAsync(connection, settings, group, removed, cancellation);
+            return true;
+        }
+        catch (Exception failure) when (failure is NpgsqlException or SocketException or TimeoutException)
+        {
+            throw new RetriableException($"the offsets in {settings.OffsetsTable} cannot be reset: {failure.Message}", failure);
+        }
+    }
 
     /// <exception cref="ConfigException">A value is invalid.</exception>
     public abstract JdbcSettings SettingsOf(ConnectConfig config);
