@@ -259,7 +259,12 @@ public sealed class MinioArchiveTests(MinioFixture minio) : ArchiveContract, ICl
             .Started();
 
         await sink.PutAsync(OrdersFrom(0, 100));
+        // After a rewind the sink has to list the folder, which this policy denies.
+        sink.Commits[Orders] = new(50, Note: null);
+        await sink.StartAsync();
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(50, 100)));
 
+        Assert.Contains("Allow it to list", wait.Message, StringComparison.Ordinal);
         await AssertEachOnceAsync(100);
     }
 

@@ -20,14 +20,21 @@ internal sealed class PartitionWriter(
     ISinkTaskContext context
 )
 {
+    // The note of a partition that has begun without a commit, and has written no file yet.
+    private const string FirstStart = "new";
+
     private readonly Dictionary<TopicPartition, FileCut> unfinished = [];
-    private readonly HashSet<TopicPartition> unknown = [];
+
+    // The partitions of which only the store knows how far their files reach, and whether they have had files before.
+    private readonly Dictionary<TopicPartition, bool> unknown = [];
 
     public void Open(TopicPartition partition)
     {
         SinkCommit? commit = context.AssignmentOf(partition).Commit;
+        if (commit is null)
+            context.SetNote(partition, FirstStart);
         if (FileCut.Parse(commit?.Note) is not { } cut)
-            unknown.Add(partition);
+            unknown[partition] = commit is { Note: null };
         else if (commit!.Offset < cut.End)
             unfinished[partition] = cut;
         stored.Forget();
@@ -53,9 +60,11 @@ internal sealed class PartitionWriter(
             return;
         FileCut cut = new(open.End, open.FirstTimeMs, FingerprintOf(open));
         if (earlier is not null && earlier != cut)
-            unknown.Add(partition);
+            unknown[partition] = true;
         await uploads.FinishAsync(partition);
-        LastFile? last = unknown.Contains(partition) ? await stored.FindLastAsync(partition, open.Topics, cancellation) : null;
+        LastFile? last = unknown.TryGetValue(partition, out bool hadFiles)
+            ? await stored.FindLastAsync(partition, open.Topics, isRequired: hadFiles, cancellation)
+            : null;
         if (last?.Offset >= open.FirstOffset)
             await CompareAsync(partition, open, last, cancellation);
         else
@@ -85,13 +94,10 @@ internal sealed class PartitionWriter(
             if (await stored.HasAsync(file.Key, hash.GetCurrentHashAsUInt128(), cancellation))
                 continue;
             throw new RetriableException(
-                $"the files of {partition} in {store.Address} already reach offset {last.Offset}, in {last.Key}, "
-                    + "but the records from offset "
-                    + $"{open.FirstOffset} on would make other files, such as {file.Key}. If the topic was created "
-                    + "again, or another connector or "
-                    + "cluster writes there, give this connector another topics.dir. If its offsets were reset, "
-                    + "move away all files with the "
-                    + "records that are to be written again, or set the offset back to where it was"
+                $"the files of {partition} in {store.Address} already reach offset {last.Offset}, in {last.Key}, but the records from "
+                    + $"offset {open.FirstOffset} on would make other files, such as {file.Key}. If the topic was created again, or "
+                    + "another connector or cluster writes there, give this connector another topics.dir. If its offsets were reset, "
+                    + "move away all files with the records that are to be written again, or set the offset back to where it was"
             );
         }
     }

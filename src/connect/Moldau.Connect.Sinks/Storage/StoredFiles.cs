@@ -19,20 +19,35 @@ internal sealed class StoredFiles(IObjectStore store, FileNames names, ISinkTask
     // The task does not poll meanwhile, and max.poll.interval.ms is five minutes.
     private static readonly TimeSpan ListingTimeMax = TimeSpan.FromMinutes(3);
 
-    private readonly Dictionary<(string Folder, string Topic), Dictionary<int, LastFile>> listings = [];
+    private readonly Dictionary<(string Folder, string Topic), Listing> listings = [];
 
     /// <summary>Forgets the listings, which do not cover what other tasks have written since.</summary>
     public void Forget() => listings.Clear();
 
     /// <summary>Returns the last file of a partition in the folders of some topics, or null if it has none.</summary>
-    public async Task<LastFile?> FindLastAsync(TopicPartition partition, IEnumerable<string> folders, CancellationToken cancellation)
+    /// <param name="isRequired">Whether the partition is known to have had files, so that the task must not go on without the answer.</param>
+    /// <exception cref="RetriableException">The answer is required, and the store denies it.</exception>
+    public async Task<LastFile?> FindLastAsync(
+        TopicPartition partition,
+        IEnumerable<string> folders,
+        bool isRequired,
+        CancellationToken cancellation
+    )
     {
         List<LastFile> found = [];
         foreach (string folder in folders.Select(FileNames.FolderOf))
         {
             if (!listings.ContainsKey((folder, partition.Topic)))
                 listings[(folder, partition.Topic)] = await ListAsync(folder, partition.Topic, cancellation);
-            if (listings[(folder, partition.Topic)].TryGetValue(partition.Partition, out LastFile? last))
+            Listing listing = listings[(folder, partition.Topic)];
+            if (isRequired && listing.Denial is not null)
+            {
+                throw new RetriableException(
+                    $"the offset of {partition} was not set by this sink's last write, so it has to find out which records its files have: "
+                        + $"{listing.Denial}. Allow it to list and read topics.dir"
+                );
+            }
+            if (listing.LastFiles.TryGetValue(partition.Partition, out LastFile? last))
                 found.Add(last);
         }
         return found.MaxBy(static last => last.Offset);
@@ -66,7 +81,7 @@ internal sealed class StoredFiles(IObjectStore store, FileNames names, ISinkTask
     }
 
     // Without a whole listing, files are still never replaced. Only a rewind can then put records into a second file.
-    private async Task<Dictionary<int, LastFile>> ListAsync(string folder, string topic, CancellationToken cancellation)
+    private async Task<Listing> ListAsync(string folder, string topic, CancellationToken cancellation)
     {
         Regex pattern = names.PatternOf(topic);
         Dictionary<int, LastFile> lastFiles = [];
@@ -86,8 +101,9 @@ internal sealed class StoredFiles(IObjectStore store, FileNames names, ISinkTask
         catch (ObjectStoreException failure) when (failure.Failure == ObjectStoreFailure.Denied)
         {
             context.Logger.FilesNotListed($"{store.Address}/{folder}", failure.Message);
+            return new(lastFiles, failure.Message);
         }
-        return lastFiles;
+        return new(lastFiles, Denial: null);
     }
 
     private static void Note(Dictionary<int, LastFile> lastFiles, string key, Match name)
@@ -111,4 +127,8 @@ internal sealed class StoredFiles(IObjectStore store, FileNames names, ISinkTask
                 lastFiles[partition] = last with { Offset = Math.Max(last.Offset, offset) };
         }
     }
+
+    /// <param name="LastFiles">The last file of each partition, by its number.</param>
+    /// <param name="Denial">Why the store has not shown the files, or null.</param>
+    private sealed record Listing(Dictionary<int, LastFile> LastFiles, string? Denial);
 }
