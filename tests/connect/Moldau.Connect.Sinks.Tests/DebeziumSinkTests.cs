@@ -81,6 +81,27 @@ public sealed class DebeziumSinkTests(PostgresFixture postgres) : PostgresTests(
         Assert.Equal(["(1,other)"], await Rows(Copy));
     }
 
+    [Theory]
+    [InlineData("orders", "topics=orders,returns")]
+    [InlineData("returns", "topics.regex=.*")]
+    public async Task A_truncation_leaves_a_table_that_several_topics_fill(string origin, string subscription)
+    {
+        await using SinkTaskDriver sink = await Debezium("truncate.enabled=true", "collection.name.format=both_kinds", subscription)
+            .Started();
+        SinkRecord insertion = Change(0, "c", 1, "a");
+        SinkRecord routed = new(new(origin, 0), 0)
+        {
+            KeySchema = insertion.KeySchema,
+            Key = insertion.Key,
+            ValueSchema = insertion.ValueSchema,
+            Value = insertion.Value,
+        };
+
+        await Assert.ThrowsAsync<MismatchException>(() => sink.PutAsync([routed, Change(1, "t")]));
+
+        Assert.Equal(["(1,a)"], await Rows("both_kinds"));
+    }
+
     private static SinkRecord Change(long offset, string operation, int? id = null, string? item = null) =>
         new(Orders, offset)
         {

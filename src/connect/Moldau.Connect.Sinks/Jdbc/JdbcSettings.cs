@@ -44,6 +44,7 @@ internal sealed class JdbcSettings(ConnectConfig config)
     public const string LossyKey = "moldau.lossy.columns";
 
     private readonly IReadOnlyList<string> lossyColumns = config.GetList(LossyKey);
+    private readonly bool listsSeveralTopics = ConfigKey.SplitList(config.Originals.GetValueOrDefault("topics") ?? "").Length > 1;
 
     /// <summary>Gets the keys that both classes have.</summary>
     public static ConfigDef SharedKeys { get; } =
@@ -113,6 +114,9 @@ internal sealed class JdbcSettings(ConnectConfig config)
     public bool ReadsEnvelopes { get; init; }
 
     public bool Truncates { get; init; }
+
+    /// <summary>Gets whether the configuration lists several topics for one table.</summary>
+    public bool MergesTopics => Table.IsConstant && listsSeveralTopics;
 
     /// <summary>Returns whether the configuration accepts that a column changes values.</summary>
     public bool IsLossy(string table, string column) =>

@@ -14,15 +14,13 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
 {
     private const int CachedLayoutsMax = 1000;
 
-    // The field that ByLogicalTableRouter adds to the keys of the tables that it merges.
-    private const string ShardColumn = "__dbz__physicalTableIdentifier";
-
     private readonly Dictionary<RowShape, RowLayout> layouts = new(ReferenceEqualityComparer.Instance);
     private ISinkTaskContext context = null!;
     private JdbcSettings settings = null!;
     private RowMapping mapping = null!;
     private TableCatalog catalog = null!;
     private TableChanges changes = null!;
+    private Truncations truncations = null!;
     private RowWriter writer = null!;
     private OffsetTable? offsets;
     private NpgsqlDataSource? source;
@@ -39,6 +37,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         mapping = new(settings, connection.Database, context.Logger);
         catalog = new(connection, context.Logger);
         changes = new(settings);
+        truncations = new(settings, context);
         offsets = settings.Guarantee == DeliveryGuarantee.ExactlyOnce ? new(connection, settings, context) : null;
         writer = new(connection, catalog, changes, offsets, context);
     }
@@ -118,23 +117,19 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
     {
         try
         {
-            if (mapping.ChangeOf(record) is not { Shape: var shape, Content: var content })
+            if (mapping.ChangeOf(record) is not { Shape: var shape } change)
                 return null;
+            truncations.Note(record, change);
             // A truncation fails while deferred triggers of its transaction are pending.
             if (shape.Action == RowAction.Truncate && rows.Count > 0)
                 return new(index, null);
-            if (shape.Action == RowAction.Truncate)
-                await RequireOnePartitionAsync(record, cancellation);
             Table table = await catalog.GetAsync(shape.Table, cancellation);
-            if (shape.Action == RowAction.Truncate && table.Find(ShardColumn) is not null)
-                throw new MismatchException(
-                    record,
-                    $"it truncates one of several tables that share {table.Name}. Delete that table's rows there"
-                );
+            if (shape.Action == RowAction.Truncate)
+                await truncations.CheckAsync(record, table, cancellation);
             // There is nothing to remove from a table that a later record will create.
             if (!table.Exists && shape.Action != RowAction.Write && settings.CreatesTables)
                 return null;
-            return AddRow(rows, record, index, new(shape, content), table) is { } misfit ? new(index, misfit) : null;
+            return AddRow(rows, record, index, change, table) is { } misfit ? new(index, misfit) : null;
         }
         catch (DataException fault)
         {
@@ -163,18 +158,6 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         if (await catalog.RefreshAsync(misfit.Table, cancellation))
             return;
         await catalog.ChangeAsync(misfit.Table, misfit.Statement ?? throw new MismatchException(record, misfit.Cause), cancellation);
-    }
-
-    private async Task RequireOnePartitionAsync(SinkRecord truncation, CancellationToken cancellation)
-    {
-        SinkTopic topic = await context.DescribeTopicAsync(truncation.Origin.Topic, cancellation);
-        if (topic.Partitions == 1)
-            return;
-        throw new MismatchException(
-            truncation,
-            $"it truncates its table, but the topic has {topic.Partitions} partitions, so rows of the others may be older or newer. "
-                + "Remove from the copy the rows that the source no longer has"
-        );
     }
 
     private async ValueTask GuardAsync(Func<Task> work)

@@ -19,7 +19,8 @@ internal sealed record RowShape(string Table, string ShortName, RowField[] Field
 
 /// <summary>Represents what a record does to a table.</summary>
 /// <param name="Content">The row. A deletion and a truncation have none.</param>
-internal readonly record struct RowChange(RowShape Shape, Struct? Content);
+/// <param name="Source">The field <c>source</c> of a change event.</param>
+internal readonly record struct RowChange(RowShape Shape, Struct? Content, Struct? Source);
 
 /// <summary>
 /// Decides from the configuration which table and columns a record goes to. It knows nothing of the database but its name.
@@ -94,12 +95,12 @@ internal sealed class RowMapping(JdbcSettings settings, string database, ILogger
             content?.Schema
         );
         if (shapes.TryGetValue(key, out RowShape? shape))
-            return new(shape, content);
+            return new(shape, content, source);
         if (shapes.Count >= CachedShapesMax)
             shapes.Clear();
         shape = ShapeOf(record, key, TableOf(record, source));
         shapes[key] = shape;
-        return new(shape, content);
+        return new(shape, content, source);
     }
 
     private string TableOf(SinkRecord record, Struct? source) =>

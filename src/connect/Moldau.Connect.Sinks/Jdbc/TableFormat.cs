@@ -11,6 +11,9 @@ internal sealed partial class TableFormat(string format, bool isDebezium)
     /// <summary>Gets whether records of one topic can go to different tables.</summary>
     public bool UsesSource { get; } = isDebezium && SourceField().IsMatch(format);
 
+    /// <summary>Gets whether all records go to one table.</summary>
+    public bool IsConstant => !UsesSource && !format.Contains("${topic}", StringComparison.Ordinal);
+
     /// <summary>Returns the name, or null if the record lacks a field that the format names.</summary>
     /// <param name="source">The field <c>source</c> of a change event.</param>
     public string? NameOf(string topic, Struct? source)
