@@ -17,7 +17,11 @@ internal enum Keeps
 }
 
 /// <summary>Represents one sink in one mode, and how to read the key and the number of each record that its destination has.</summary>
-internal sealed record ChaosSink(string Name, Keeps Keeps, string[] Config, Func<Task<List<(int Id, long Number)>>> ReadAsync);
+internal sealed record ChaosSink(string Name, Keeps Keeps, string[] Config, Func<Task<List<(int Id, long Number)>>> ReadAsync)
+{
+    /// <summary>Gets what the destination needs before the sink starts.</summary>
+    public Func<Task> PrepareAsync { get; init; } = static () => Task.CompletedTask;
+}
 
 /// <summary>Runs the destinations that are installed, and describes the sinks for them.</summary>
 internal sealed class ChaosDestinations : IAsyncDisposable
@@ -67,6 +71,15 @@ internal sealed class ChaosDestinations : IAsyncDisposable
                 "primary.key.fields=id",
             ]
         );
+        yield return Table($"{topic}_update", Keeps.Last, [.. confluent, "insert.mode=update", "pk.mode=record_value", "pk.fields=id"]) with
+        {
+            PrepareAsync = () =>
+                PostgresTests.Sql(
+                    postgres!,
+                    "postgres",
+                    $"CREATE TABLE {topic}_update (id int PRIMARY KEY, number int); INSERT INTO {topic}_update SELECT generate_series(0, 9999)"
+                ),
+        };
         string[] bySchedule = ["flush.size=23", "rotate.schedule.interval.ms=3000"];
         string[] byClock =
         [
@@ -135,9 +148,9 @@ internal sealed class ChaosDestinations : IAsyncDisposable
             ],
             async () =>
                 [
-                    .. (await PostgresTests.Sql(postgres, "postgres", $"SELECT row_to_json(t)::text FROM {name} t")).Select(static row =>
-                        Parse(JsonNode.Parse(row))
-                    ),
+                    .. (
+                        await PostgresTests.Sql(postgres, "postgres", $"SELECT row_to_json(t)::text FROM {name} t WHERE number IS NOT NULL")
+                    ).Select(static row => Parse(JsonNode.Parse(row))),
                 ]
         );
 

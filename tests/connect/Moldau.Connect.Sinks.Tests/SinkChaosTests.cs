@@ -73,7 +73,10 @@ public sealed partial class SinkChaosTests : IAsyncLifetime
         ChaosSink[] sinks = [.. destinations.SinksOf(topic)];
         string[] shared = [$"topics={topic}", "tasks.max=2", "errors.tolerance=all", "errors.retry.delay.max.ms=4000"];
         foreach (ChaosSink sink in sinks)
+        {
+            await sink.PrepareAsync();
             await workers[0].CallAsync(HttpMethod.Put, $"connectors/{sink.Name}/config", Config([.. shared, .. sink.Config]));
+        }
         await ProduceAsync();
         await AssertAsync(sinks, before: null);
         Func<Task>[] faults = [KillAsync, FreezeAsync, CrashDestinationAsync];

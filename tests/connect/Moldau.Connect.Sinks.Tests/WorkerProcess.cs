@@ -13,7 +13,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(30) };
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-worker-").FullName;
 
-    public WorkerProcess(string bootstrap)
+    /// <param name="executable">The program, if it is not the one that was built.</param>
+    public WorkerProcess(string bootstrap, string? executable = null)
     {
         NodeSetup setup = new(folder, FreePorts.NextRange(1));
         http.BaseAddress = new($"http://{setup.Bootstrap}/");
@@ -32,7 +33,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
                 .. from kind in (string[])["config", "offset", "status"] select $"{kind}.storage.replication.factor=-1",
             ]
         );
-        Process = new(new Launcher(), setup);
+        Process = new(new Launcher(executable ?? MoldauProgram.BuiltExecutable()), setup);
         Process.Start();
     }
 
@@ -68,13 +69,13 @@ internal sealed class WorkerProcess : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    private sealed class Launcher : NodeProgram
+    private sealed class Launcher(string executable) : NodeProgram
     {
         public override string Name => "moldau connect";
 
         public override Task PrepareAsync(NodeSetup setup, CancellationToken token) => Task.CompletedTask;
 
         public override ProcessStartInfo Start(NodeSetup setup) =>
-            ChildProcess.Describe(MoldauProgram.BuiltExecutable(), ["connect", setup.PropertiesFile], StoreServer.Variables);
+            ChildProcess.Describe(executable, ["connect", setup.PropertiesFile], StoreServer.Variables);
     }
 }

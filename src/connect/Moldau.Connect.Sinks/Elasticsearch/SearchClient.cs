@@ -85,7 +85,12 @@ internal sealed class SearchClient : IDisposable
 
     public void Dispose() => http.Dispose();
 
-    private async Task<SearchAnswer?> SendToAnyNodeAsync(HttpMethod method, string path, Func<HttpContent?> content, CancellationToken cancellation)
+    private async Task<SearchAnswer?> SendToAnyNodeAsync(
+        HttpMethod method,
+        string path,
+        Func<HttpContent?> content,
+        CancellationToken cancellation
+    )
     {
         for (int attempt = 1; ; attempt++)
         {
