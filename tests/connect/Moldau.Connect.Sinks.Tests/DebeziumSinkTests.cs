@@ -102,6 +102,41 @@ public sealed class DebeziumSinkTests(PostgresFixture postgres) : PostgresTests(
         Assert.Equal(["(1,a)"], await Rows("both_kinds"));
     }
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_change_of_the_key_keeps_an_unchanged_value_wherever_the_batch_ends(int firstBatch)
+    {
+        Header[] newKey = [new("__debezium.newkey", null, new Dictionary<object, object?> { ["id"] = (sbyte)2 })];
+        SinkRecord[] records =
+        [
+            Change(0, "c", 1, "long"),
+            Change(1, "d", 1) with
+            {
+                Headers = newKey,
+            },
+            Change(2, "d", 1) with
+            {
+                ValueSchema = null,
+                Value = null,
+                Headers = newKey,
+            },
+            Change(3, "c", 2, "__debezium_unavailable_value"),
+        ];
+        await using SinkTaskDriver sink = await Debezium("delete.enabled=true").Started();
+
+        await sink.PutAsync(records[..firstBatch]);
+        await sink.PutAsync(records[(int)Commits[Orders].Offset..]);
+        List<string> rows = await Rows(Copy);
+        Commits[Orders] = new(0, Note: null);
+        await sink.StartAsync();
+        await sink.PutAsync(records);
+
+        Assert.Equal(["(2,long)"], rows);
+        Assert.Equal(rows, await Rows(Copy));
+    }
+
     private static SinkRecord Change(long offset, string operation, int? id = null, string? item = null) =>
         new(Orders, offset)
         {

@@ -21,6 +21,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
     private TableCatalog catalog = null!;
     private TableChanges changes = null!;
     private Truncations truncations = null!;
+    private KeyChanges keyChanges = null!;
     private RowWriter writer = null!;
     private OffsetTable? offsets;
     private NpgsqlDataSource? source;
@@ -37,6 +38,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         mapping = new(settings, connection.Database, context.Logger);
         catalog = new(connection, context.Logger);
         changes = new(settings);
+        keyChanges = new(settings, context);
         truncations = new(settings, context);
         offsets = settings.Guarantee == DeliveryGuarantee.ExactlyOnce ? new(connection, settings, context) : null;
         writer = new(connection, catalog, changes, offsets, context);
@@ -62,7 +64,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
     public override ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation) =>
         GuardAsync(async () =>
         {
-            SinkRecord[] unwritten = [.. records.Where(record => offsets?.IsWritten(record) != true)];
+            SinkRecord[] unwritten = keyChanges.WithoutOpenEnds([.. records.Where(record => offsets?.IsWritten(record) != true)]);
             int next = 0;
             while (next < unwritten.Length)
                 next = await WriteBatchAsync(unwritten, next, cancellation);
@@ -75,9 +77,9 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         CancellationToken cancellation
     )
     {
-        IReadOnlyDictionary<TopicPartition, long> durable = offsets;
+        IReadOnlyDictionary<TopicPartition, long> durable = keyChanges.Limit(offsets);
         if (this.offsets is { } stored)
-            await GuardAsync(async () => durable = await stored.AdvanceAsync(offsets, cancellation));
+            await GuardAsync(async () => durable = await stored.AdvanceAsync(durable, cancellation));
         return durable;
     }
 
@@ -98,7 +100,7 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         {
             while (end is null && next < records.Length && rows.Count < settings.BatchSize)
             {
-                end = await AddRowAsync(rows, records[next], next, cancellation);
+                end = await AddRowAsync(rows, records, next, cancellation);
                 next++;
             }
         }
@@ -113,12 +115,16 @@ internal sealed class JdbcSinkTask(PostgresSinkConnector connector) : SinkTask
         return end?.Index ?? next;
     }
 
-    private async ValueTask<Unwritten?> AddRowAsync(List<Row> rows, SinkRecord record, int index, CancellationToken cancellation)
+    private async ValueTask<Unwritten?> AddRowAsync(List<Row> rows, SinkRecord[] records, int index, CancellationToken cancellation)
     {
+        SinkRecord record = records[index];
         try
         {
-            if (mapping.ChangeOf(record) is not { Shape: var shape } change)
+            if (mapping.ChangeOf(record) is not { } change)
                 return null;
+            if (change.Shape.Action == RowAction.Delete && keyChanges.FindNewKey(records, index) is { } key)
+                change = mapping.MoveOf(record, key, change.Source);
+            RowShape shape = change.Shape;
             truncations.Note(record, change);
             // A truncation fails while deferred triggers of its transaction are pending.
             if (shape.Action == RowAction.Truncate && rows.Count > 0)

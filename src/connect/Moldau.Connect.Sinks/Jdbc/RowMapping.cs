@@ -6,6 +6,9 @@ internal enum RowAction
 {
     Write,
     Delete,
+
+    /// <summary>Gives a row another key. The fields are those of the old key, and then those of the new one.</summary>
+    Move,
     Truncate,
 }
 
@@ -18,7 +21,7 @@ internal sealed record RowField(string Name, Schema Schema, bool IsKey, Func<Sin
 internal sealed record RowShape(string Table, string ShortName, RowField[] Fields, RowAction Action);
 
 /// <summary>Represents what a record does to a table.</summary>
-/// <param name="Content">The row. A deletion and a truncation have none.</param>
+/// <param name="Content">The row, or the new key of a move. A deletion and a truncation have none.</param>
 /// <param name="Source">The field <c>source</c> of a change event.</param>
 internal readonly record struct RowChange(RowShape Shape, Struct? Content, Struct? Source);
 
@@ -59,6 +62,13 @@ internal sealed class RowMapping(JdbcSettings settings, string database, ILogger
             _ => Change(record, RowAction.Write, value, source: null),
         };
     }
+
+    /// <summary>Returns the change that gives the row of a delete another key.</summary>
+    public RowChange MoveOf(SinkRecord deletion, Struct newKey, Struct? source) =>
+        Change(deletion, RowAction.Move, null, source) with
+        {
+            Content = newKey,
+        };
 
     private static object? ValueOf(Struct content, string name) =>
         content.Schema.Field(name) is { } field ? content.Values[field.Index] : null;
@@ -129,6 +139,17 @@ internal sealed class RowMapping(JdbcSettings settings, string database, ILogger
         ];
         if (fields.Length == 0 || fields.DistinctBy(static field => field.Name).Count() < fields.Length)
             throw new MismatchException(record, "its schema has no field to write, or two for one column");
+        if (key.Action == RowAction.Move)
+            fields =
+            [
+                .. fields,
+                .. fields.Select(static old =>
+                    old with
+                    {
+                        ValueOf = (deletion, newKey) => old.ValueOf(deletion with { Key = newKey }, null),
+                    }
+                ),
+            ];
         return new(quoted, parts[^1], fields, key.Action);
     }
 

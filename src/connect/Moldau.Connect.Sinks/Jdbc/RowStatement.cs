@@ -30,6 +30,7 @@ internal sealed class RowStatement
         {
             (RowAction.Truncate, _) => $"TRUNCATE {Table}",
             (RowAction.Delete, _) => $"DELETE FROM {Table} AS t USING {Source} WHERE {Match}",
+            (RowAction.Move, _) => Move,
             (_, InsertMode.Insert) => Insert,
             (_, InsertMode.Update) => Update,
             _ when Kept.Count > 0 => $"WITH u AS ({Update} RETURNING 1) {Guard.Rows.Query("count(*) >= cardinality($1)")} FROM u",
@@ -58,6 +59,22 @@ internal sealed class RowStatement
         {
             IEnumerable<string> assignments = names.Zip(values, static (name, value) => $"{name} = {value}");
             return $"UPDATE {Table} AS t SET {List(assignments.Skip(Math.Min(keys, names.Length - 1)))} FROM {Source} WHERE {Match}";
+        }
+    }
+
+    // After a rewind the new key may have its row already, and the old row is then only deleted.
+    private string Move
+    {
+        get
+        {
+            int half = keys / 2;
+            string Compare(string alias, string[] key) =>
+                string.Join(" AND ", names.Zip(key, (name, value) => $"{alias}.{name} = {value}"));
+            string isOld = Compare("t", values[..half]);
+            string isTaken = $"EXISTS (SELECT FROM {Table} AS n WHERE {Compare("n", values[half..])})";
+            string assignments = List(names.Zip(values[half..], static (name, value) => $"{name} = {value}"));
+            return $"WITH moved AS (UPDATE {Table} AS t SET {assignments} FROM {Source} WHERE {isOld} AND NOT {isTaken}) "
+                + $"DELETE FROM {Table} AS t USING {Source} WHERE {isOld} AND {isTaken}";
         }
     }
 
