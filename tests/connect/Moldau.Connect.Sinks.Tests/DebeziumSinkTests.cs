@@ -137,6 +137,21 @@ public sealed class DebeziumSinkTests(PostgresFixture postgres) : PostgresTests(
         Assert.Equal(rows, await Rows(Copy));
     }
 
+    [Theory]
+    [InlineData("shop.public_orders")]
+    [InlineData("shop.public.Orders")]
+    public async Task Two_topics_whose_names_give_one_table_are_not_mixed(string other)
+    {
+        await using SinkTaskDriver sink = await Debezium().Started();
+
+        MismatchException wait = await Assert.ThrowsAsync<MismatchException>(() =>
+            sink.PutAsync([Change(0, "c", 1, "a"), Change(1, "c", 1, "b") with { Topic = other }])
+        );
+
+        Assert.Contains("would share the table", wait.Message, StringComparison.Ordinal);
+        Assert.Equal(["(1,a)"], await Rows(Copy));
+    }
+
     private static SinkRecord Change(long offset, string operation, int? id = null, string? item = null) =>
         new(Orders, offset)
         {

@@ -44,7 +44,6 @@ internal sealed class JdbcSettings(ConnectConfig config)
     public const string LossyKey = "moldau.lossy.columns";
 
     private readonly IReadOnlyList<string> lossyColumns = config.GetList(LossyKey);
-    private readonly bool listsSeveralTopics = ConfigKey.SplitList(config.Originals.GetValueOrDefault("topics") ?? "").Length > 1;
 
     /// <summary>Gets the keys that both classes have.</summary>
     public static ConfigDef SharedKeys { get; } =
@@ -70,6 +69,9 @@ internal sealed class JdbcSettings(ConnectConfig config)
             )
             .Define(LossyKey, ConfigType.List, "", "The columns that may round or otherwise change a value, as COLUMN, TABLE.COLUMN or *.")
             .Include(UnavailableValue.Config);
+
+    /// <summary>Gets the topics that the configuration lists. With a pattern there are none.</summary>
+    public IReadOnlyList<string> Topics { get; } = ConfigKey.SplitList(config.Originals.GetValueOrDefault("topics") ?? "");
 
     public string Url { get; } = config.GetString("connection.url");
 
@@ -116,7 +118,7 @@ internal sealed class JdbcSettings(ConnectConfig config)
     public bool Truncates { get; init; }
 
     /// <summary>Gets whether the configuration lists several topics for one table.</summary>
-    public bool MergesTopics => Table.IsConstant && listsSeveralTopics;
+    public bool MergesTopics => Table.IsConstant && Topics.Count > 1;
 
     /// <summary>Returns whether the configuration accepts that a column changes values.</summary>
     public bool IsLossy(string table, string column) =>

@@ -128,6 +128,7 @@ internal sealed class RowMapping(JdbcSettings settings, string database, ILogger
                     + "Set this key, or shorten the topic with the transformation RegexRouter"
             );
         }
+        RefuseSharedName(record, table);
         string quoted = string.Join('.', parts.TakeLast(2).Select(PostgresText.Identifier));
         if (key.Action == RowAction.Truncate)
             return new(quoted, parts[^1], [], key.Action);
@@ -151,6 +152,29 @@ internal sealed class RowMapping(JdbcSettings settings, string database, ILogger
                 ),
             ];
         return new(quoted, parts[^1], fields, key.Action);
+    }
+
+    // Names lose their dots and their case, so topics that are meant to have a table each can get the same one.
+    private void RefuseSharedName(SinkRecord record, string table)
+    {
+        if (settings.Table.IsConstant || settings.Table.UsesSource)
+            return;
+        StringComparison comparison = settings.LowersNames ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        IEnumerable<string> known = shapes.Keys.Select(static key => key.Topic);
+        // A topic that a transformation has renamed cannot be compared with the listed ones.
+        if (record.Topic == record.Origin.Topic)
+            known = known.Concat(settings.Topics);
+        if (
+            known.FirstOrDefault(topic => topic != record.Topic && table.Equals(settings.Table.NameOf(topic, null), comparison)) is
+            { } other
+        )
+        {
+            throw new MismatchException(
+                record,
+                $"the topics {record.Topic} and {other} would share the table {table}. Rename one with the transformation RegexRouter, "
+                    + "or give both the same name if that is meant"
+            );
+        }
     }
 
     private IEnumerable<RowField> ValueFields(SinkRecord record, Schema value, string table)
