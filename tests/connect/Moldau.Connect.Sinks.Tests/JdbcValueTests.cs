@@ -17,10 +17,12 @@ public sealed class JdbcValueTests(PostgresFixture postgres) : PostgresTests(pos
     [Fact]
     public async Task The_default_types_of_Debezium_get_real_columns()
     {
+        Schema nested = Schema.Struct(("prices", Schema.Array(VariableScale.Optional())), ("n", Schema.Int32));
         (Schema Schema, object Value, string Stored)[] cases =
         [
             (VariableScale, Price, "numeric 4.55"),
             (Schema.Array(VariableScale.Optional()), new object?[] { Price, null }, "numeric[] {4.55,NULL}"),
+            (nested, new Struct(nested, [new object?[] { Price, null }, 7]), """jsonb {"n": 7, "prices": [4.55, null]}"""),
             (Time(Schema.Int32, "Date"), 19_756, "date 2024-02-03"),
             (Time(Schema.Int32, "Date"), 2146033979, "date infinity"),
             (Time(Schema.Int32, "Time"), 3_723_004, "time without time zone 01:02:03.004"),

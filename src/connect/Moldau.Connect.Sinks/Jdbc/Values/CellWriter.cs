@@ -1,5 +1,4 @@
 using System.Text;
-using Moldau.Connect.Converters;
 
 namespace Moldau.Connect.Sinks.Jdbc.Values;
 
@@ -35,7 +34,7 @@ internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo 
                 BigDecimal.FromBytes(digits, scale),
                 column
             ),
-            _ => column.Kind is TypeKind.Json or TypeKind.Text ? new(Json(value)) : Cell.OfOtherType,
+            _ => column.Kind is TypeKind.Json or TypeKind.Text ? JsonCells.Of(schema, value) : Cell.OfOtherType,
         };
 
     // Debezium's times stay numbers, unless the table has a column for times.
@@ -96,12 +95,5 @@ internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo 
             texts.Add(cell is null ? "NULL" : PostgresText.Element(cell.Value.Text));
         }
         return worst with { Text = $"{{{string.Join(',', texts)}}}" };
-    }
-
-    private string Json(object value)
-    {
-        JsonOutput json = new();
-        new JsonValueWriter(json, hasNumericDecimals: true, replacesNull: false).WriteValue(schema, value);
-        return Encoding.UTF8.GetString(json.Written);
     }
 }
