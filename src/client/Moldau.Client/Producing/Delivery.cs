@@ -41,6 +41,28 @@ public readonly struct Delivery
     /// <summary>Gets whether the record was delivered or has failed.</summary>
     public bool IsCompleted => Outcome.IsCompleted;
 
+    /// <summary>
+    /// Gets why a broker has refused this very record, as invalid or too large, once the delivery has failed. It is null for any other
+    /// failure, and for the records that fail with it because they share its transaction.
+    /// </summary>
+    public string? Refusal
+    {
+        get
+        {
+            for (
+                ProducerBatch? at = batch;
+                at is not null;
+                at = at.Outcome.IsCompletedSuccessfully ? at.Outcome.Result.Parts?.Of(index) : null
+            )
+            {
+                if (at.Refusal?.Of(index - at.First) is { } reason)
+                    return reason;
+            }
+
+            return null;
+        }
+    }
+
     /// <summary>Gets whether the record is in the log.</summary>
     internal bool IsDelivered => Outcome.IsCompletedSuccessfully;
 

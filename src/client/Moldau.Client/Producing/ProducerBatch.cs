@@ -8,6 +8,18 @@ namespace Moldau.Client.Producing;
 /// <summary>Represents the result of a delivered batch: its position in the log, or the batches that have replaced it.</summary>
 internal readonly record struct BatchOutcome(long BaseOffset, long AppendTimeMs, BatchParts? Parts = null);
 
+/// <summary>Represents a broker's refusal of a batch because of its records.</summary>
+/// <param name="Message">The reason for the batch.</param>
+/// <param name="Reasons">The records at fault, by their position in the batch (KIP-467); empty if that is all of them.</param>
+internal sealed record BatchRefusal(string Message, IReadOnlyDictionary<int, string?> Reasons)
+{
+    /// <summary>Returns the reason for the record at a position; null if it is not at fault.</summary>
+    public string? Of(int position) =>
+        Reasons.Count == 0 ? Message
+        : Reasons.TryGetValue(position, out string? own) ? own ?? Message
+        : null;
+}
+
 /// <summary>Represents the batches that replace a refused one: its halves if it was too large, or its invalid records and those between.</summary>
 internal sealed class BatchParts(params ProducerBatch[] parts)
 {
@@ -47,6 +59,9 @@ internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder
 
     /// <summary>Gets the records whose deliveries were awaited, which the parts of a split batch share.</summary>
     public ObservedRecords Observed { get; } = whole?.Observed ?? new();
+
+    /// <summary>Gets or sets what a broker has found wrong with the records themselves; null if none has.</summary>
+    public BatchRefusal? Refusal { get; set; }
 
     /// <summary>Gets the index of the first record, which is not 0 in the later parts of a split batch.</summary>
     public int First { get; init; }

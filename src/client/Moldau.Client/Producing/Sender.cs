@@ -280,7 +280,13 @@ internal sealed class Sender
     private void HandleResult(ProducerBatch batch, ProduceResponse.PartitionProduceResponse result)
     {
         var error = (ErrorCode)result.ErrorCode;
-        if (error != ErrorCode.InvalidRecord || !outcomes.TryFailInvalid(batch, ReasonsOf(result)))
+        // A larger batch that is too large is split.
+        if (
+            error is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp
+            || (error == ErrorCode.MessageTooLarge && batch.Builder.Count == 1)
+        )
+            batch.Refusal = new BatchRefusal(result.ErrorMessage is [_, ..] text ? text : error.KafkaName(), ReasonsOf(result));
+        if (error != ErrorCode.InvalidRecord || !outcomes.TryFailInvalid(batch, batch.Refusal!.Reasons))
             outcomes.HandleResult(batch, error, result.BaseOffset, result.LogAppendTimeMs, Explain(result));
     }
 
