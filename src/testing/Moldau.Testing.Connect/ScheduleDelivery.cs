@@ -155,12 +155,18 @@ internal sealed class ScheduleDelivery : IClockFollower
 
     private async Task DeliverAsync(Producer producer)
     {
-        List<Delivery> deliveries = [];
+        List<(SourceRecord Record, Delivery Delivery)> sent = [];
         foreach (SourceRecord record in await driver.PollAsync(stopping.Token))
-            deliveries.Add(await producer.EnqueueAsync(RecordOf(record), stopping.Token));
+            sent.Add((record, await producer.EnqueueAsync(RecordOf(record), stopping.Token)));
         await producer.FlushAsync(stopping.Token);
-        foreach (Delivery delivery in deliveries)
-            await delivery;
+        foreach ((SourceRecord record, Delivery delivery) in sent)
+        {
+            if (delivery.Refusal is { } reason && record.Substitute is { } substitute)
+                await producer.ProduceAsync(RecordOf(substitute(reason)), stopping.Token);
+            else
+                await delivery;
+        }
+
         await driver.CommitAsync(stopping.Token);
         while (waits.TryPeek(out Wait? wait) && ((ScheduleTask)driver.Running).HasDelivered(wait.Ends, wait.AtMs))
         {

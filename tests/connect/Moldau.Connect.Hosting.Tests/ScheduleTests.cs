@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
@@ -43,6 +44,44 @@ public sealed class ScheduleTests
             Enumerable.Range(0, 20).Select(static i => $"{i}").Append("tomorrow").Order(),
             (await scene.ValuesAsync("out")).Order()
         );
+    }
+
+    [Theory]
+    [InlineData("exactly.once.source.support=enabled", "transaction.boundary=poll")]
+    [InlineData("exactly.once.source.support=enabled", "transaction.boundary=interval")]
+    [InlineData("exactly.once.source.support=disabled", "errors.tolerance=none")]
+    [InlineData("exactly.once.source.support=disabled", "errors.tolerance=all")]
+    public async Task Schedules_that_their_target_refuses_become_dead_letters_and_the_others_arrive_once(string guarantee, string setting)
+    {
+        await using Scene scene = await Scene.WithoutWorkerAsync();
+        scene.Plugins.AddScheduler();
+        await scene.Kafka.CreateTopicAsync("schedules");
+        await scene.Kafka.CreateTopicAsync("out");
+        await scene.Kafka.CreateTopicAsync("strict", 1, Scene.Pairs("confluent.key.schema.validation=true"));
+        // A key without a schema id is invalid, and a missing key is not. The padding fills several batches.
+        await using (var producer = new Producer(scene.Kafka.Client))
+        {
+            var schedule = new Schedule("schedules", scene.Kafka.Clock.GetUtcNow());
+            RecordHeader[] padding = [new("padding", new byte[1000])];
+            for (int i = 0; i < 200; i++)
+            {
+                NullableBytes key = i % 50 == 7 ? "plain"u8.ToArray() : NullableBytes.Null;
+                var record = new ProducerRecord(i % 2 == 0 ? "out" : "strict", key, Encoding.UTF8.GetBytes($"{i}")) { Headers = padding };
+                await producer.EnqueueAsync(schedule.Wrap(record), Cancellation);
+            }
+        }
+
+        await scene.AddWorkerAsync(guarantee, "offset.flush.interval.ms=200");
+        await scene.RunAsync("s", [.. Scheduler, "schedules.targets=out,strict", setting]);
+
+        await scene.UntilOffsetsAsync("s", "\"start\":200");
+        Assert.Equal(100, (await scene.ValuesAsync("out")).Count);
+        Assert.Equal(
+            Enumerable.Range(0, 200).Where(static i => i % 2 == 1 && i % 50 != 7),
+            (await scene.ValuesAsync("strict")).Select(static text => int.Parse(text, CultureInfo.InvariantCulture)).Order()
+        );
+        Assert.Equal(["107", "157", "57", "7"], (await scene.ValuesAsync("dlq.schedules")).Order(StringComparer.Ordinal));
+        Assert.StartsWith("its topic refuses it: ", CauseOf(await scene.Kafka.NextAsync("dlq.schedules")), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,13 +162,15 @@ public sealed class ScheduleTests
     {
         await using TestKafka kafka = await TestKafka.StartAsync();
         await kafka.CreateTopicAsync("reminders", 1, new Dictionary<string, string> { ["max.message.bytes"] = "2000" });
-        await kafka.StartSchedulerAsync("schedules", "reminders");
+        await kafka.CreateTopicAsync("strict", 1, Scene.Pairs("confluent.value.schema.validation=true"));
+        await kafka.StartSchedulerAsync("schedules", "reminders", "strict");
         var schedule = new Schedule("schedules", kafka.Clock.GetUtcNow().AddMinutes(5));
         DeliveryReport deleted = await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("reminders", "deleted"u8.ToArray())));
         await kafka.ProduceAsync("schedules", null, "no headers");
         await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("payments", "forged"u8.ToArray())));
         await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("reminders", new byte[3000])));
         await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("reminders", default) { Partition = 1 }));
+        await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("strict", "plain"u8.ToArray())));
         await kafka.ProduceAsync(schedule.Wrap(new ProducerRecord("reminders", "fine"u8.ToArray())));
         Assert.Equal("no headers", (await kafka.NextAsync("dlq.schedules")).Value);
         await kafka.Client.Admin.Partitions.DeleteRecordsAsync(
@@ -146,7 +187,8 @@ public sealed class ScheduleTests
             static cause => Assert.Equal("it was deleted before it was due", cause),
             static cause => Assert.Equal("its topic 'payments' is not in schedules.targets", cause),
             static cause => Assert.Contains("exceed max.message.bytes", cause, StringComparison.Ordinal),
-            static cause => Assert.Equal("topic 'reminders' has no partition 1", cause)
+            static cause => Assert.Equal("topic 'reminders' has no partition 1", cause),
+            static cause => Assert.StartsWith("its topic refuses it: ", cause, StringComparison.Ordinal)
         );
     }
 

@@ -210,10 +210,13 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         codec.BeginBatch();
         lastPosition = null;
         long written = job.Counters.Written;
+        bool hasSubstitutes = boundary != Boundary.Connector && records.Any(static record => record.Substitute is not null);
+        if (hasSubstitutes)
+            await SendWithSubstitutesAsync(records);
         for (int i = 0; i < records.Count; i++)
         {
             SourceRecord record = records[i];
-            if (!record.IsOffsetOnly)
+            if (!record.IsOffsetOnly && !hasSubstitutes)
                 await SendAsync(record);
             if (record.SourceOffset is { } offset)
                 PositionOf(record.SourcePartition).Offset = offset;
@@ -226,6 +229,14 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         job.Snapshots.Confirm();
         if (job.Counters.Written > written)
             job.ReportAlive(hasProgress: true, wait);
+    }
+
+    private async Task SendWithSubstitutesAsync(IReadOnlyList<SourceRecord> records)
+    {
+        // The records of earlier polls must not be aborted, nor their failures be taken for refusals.
+        await (boundary == Boundary.None ? job.WatchAsync(writer.CheckAsync(), KafkaWait) : CommitAsync());
+        var substitution = new Substitution(writer, SendAsync, () => job.WatchAsync(writer.FlushAsync(), KafkaWait));
+        await substitution.SendAsync([.. records.Where(static record => !record.IsOffsetOnly)]);
     }
 
     private async ValueTask SendAsync(SourceRecord record)

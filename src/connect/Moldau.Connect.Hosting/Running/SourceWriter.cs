@@ -21,6 +21,9 @@ internal abstract class SourceWriter : IAsyncDisposable
         Producer = new Producer(client, options);
     }
 
+    /// <summary>Gets or sets what takes the delivery of each record, and then answers for its failure; null for the writer itself.</summary>
+    public Action<Delivery>? Sent { get; set; }
+
     protected JobRunner Job { get; }
 
     protected Producer Producer { get; }
@@ -30,6 +33,9 @@ internal abstract class SourceWriter : IAsyncDisposable
 
     /// <summary>Copies a record into the producer's buffer.</summary>
     public abstract ValueTask SendAsync(in ProducerRecord record);
+
+    /// <summary>Waits until all records were delivered or have failed. It may throw one of the failures.</summary>
+    public Task FlushAsync() => Producer.FlushAsync(Job.Abandoning);
 
     /// <summary>Throws if a record has failed.</summary>
     public abstract Task CheckAsync();
@@ -103,7 +109,9 @@ internal sealed class AtLeastOnceWriter(JobRunner job, SourceOffsets offsets, Er
 
     private void Keep(Delivery delivery)
     {
-        if (errors.IsTolerant)
+        if (Sent is { } sent)
+            sent(delivery);
+        else if (errors.IsTolerant)
             deliveries.Add(delivery);
     }
 
@@ -151,7 +159,10 @@ internal sealed class ExactlyOnceWriter(JobRunner job, SourceOffsets offsets, Ti
         if (open is null)
             return BeginAndSendAsync(record);
         ValueTask<Delivery> appending = open.EnqueueAsync(record, Job.Abandoning);
-        return appending.IsCompletedSuccessfully ? default : new ValueTask(appending.AsTask());
+        if (!appending.IsCompletedSuccessfully)
+            return WaitAsync(appending);
+        Sent?.Invoke(appending.Result);
+        return default;
     }
 
     /// <summary>Does nothing: the next record or the commit throws if a record has failed.</summary>
@@ -174,6 +185,12 @@ internal sealed class ExactlyOnceWriter(JobRunner job, SourceOffsets offsets, Ti
 
     private async Task<bool> IsCurrentAsync() =>
         (await Job.Worker.Configs.ReadAsync(Job.Stopping)).Find(Job.Id.Connector)?.TasksRevision == Job.Entry.TasksRevision;
+
+    private async ValueTask WaitAsync(ValueTask<Delivery> appending)
+    {
+        Delivery delivery = await appending;
+        Sent?.Invoke(delivery);
+    }
 
     private async ValueTask BeginAndSendAsync(ProducerRecord record)
     {

@@ -47,6 +47,12 @@ internal sealed class PendingSchedules
         {
             entries.RemoveAll(static entry => !entry.IsPending);
             first = 0;
+            // A schedule that was deleted from its topic is removed without its id.
+            foreach ((ScheduleId id, long at) in offsets)
+            {
+                if (IndexOf(at) < 0)
+                    offsets.Remove(id);
+            }
         }
 
         while (first < entries.Count && !entries[first].IsPending)

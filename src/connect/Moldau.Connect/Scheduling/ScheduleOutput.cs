@@ -23,6 +23,9 @@ internal sealed class ScheduleOutput(string connector, ScheduleRules rules, ILog
     /// <summary>An upper bound of the headers that say why a record is a dead letter.</summary>
     private const int FailureBytes = 2000;
 
+    /// <summary>The characters of a broker's reason that fit into these.</summary>
+    private const int ReasonMax = 300;
+
     private static readonly Schema Bytes = Schema.Bytes.Optional();
 
     private readonly List<SourceRecord> records = [];
@@ -67,43 +70,28 @@ internal sealed class ScheduleOutput(string connector, ScheduleRules rules, ILog
         }
 
         IEnumerable<RecordHeader> own = record.Headers.ToArray().Where(static header => !ScheduleHeaders.IsOfSchedule(header));
-        records.Add(Create(source, schedule.Target, schedule.Key, record.Value, own) with { Partition = schedule.Partition });
+        ScheduleRecord original = record;
+        records.Add(
+            Create(source, schedule.Target, schedule.Key, record.Value, own) with
+            {
+                Partition = schedule.Partition,
+                Substitute = reason =>
+                    DeadLetterOf(source, original, $"its topic refuses it: {reason[..Math.Min(reason.Length, ReasonMax)]}"),
+            }
+        );
         bytes += record.Bytes;
     }
 
     /// <summary>Adds the dead letter of a schedule, from which <c>moldau dlq redrive</c> can restore it.</summary>
     public void Refuse(SchedulePartition source, in ScheduleRecord record, string reason)
     {
-        int size = record.Bytes;
-        if ((long)size + FailureBytes > Rules.BytesMaxOf(Rules.Settings.DeadLetterTopic))
-        {
-            Report(source, record.Offset, reason, $"key, value, headers ({size} bytes)");
-            return;
-        }
-
-        IEnumerable<RecordHeader> own = record.Headers.ToArray().Where(static header => !header.Key.Span.StartsWith("__dlq."u8));
-        records.Add(
-            Create(source, Rules.Settings.DeadLetterTopic, record.Key, record.Value, own.Concat(Failure(source, record.Offset, reason)))
-        );
-        bytes += size;
+        records.Add(DeadLetterOf(source, record, reason));
+        bytes += record.Bytes;
     }
 
-    /// <summary>Adds a dead letter without the content of its schedule.</summary>
-    public void Report(
-        SchedulePartition source,
-        long offset,
-        string reason,
-        string omitted = "key, value, headers (deleted by retention or compaction)"
-    ) =>
-        records.Add(
-            Create(
-                source,
-                Rules.Settings.DeadLetterTopic,
-                default,
-                default,
-                [.. Failure(source, offset, reason), Header("omitted", omitted)]
-            )
-        );
+    /// <summary>Adds a dead letter for a schedule that its topic no longer has.</summary>
+    public void Report(SchedulePartition source, long offset, string reason) =>
+        records.Add(EmptyLetterOf(source, offset, reason, "key, value, headers (deleted by retention or compaction)"));
 
     /// <summary>Warns of a schedule that stays pending.</summary>
     public void Warn(SchedulePartition source, long offset, string reason)
@@ -140,6 +128,19 @@ internal sealed class ScheduleOutput(string connector, ScheduleRules rules, ILog
         };
 
     private static RecordHeader Header(string name, string value) => new($"__dlq.errors.{name}", Encoding.UTF8.GetBytes(value));
+
+    private SourceRecord DeadLetterOf(SchedulePartition source, in ScheduleRecord record, string reason)
+    {
+        string topic = Rules.Settings.DeadLetterTopic;
+        int size = record.Bytes;
+        if ((long)size + FailureBytes > Rules.BytesMaxOf(topic))
+            return EmptyLetterOf(source, record.Offset, reason, $"key, value, headers ({size} bytes)");
+        IEnumerable<RecordHeader> own = record.Headers.ToArray().Where(static header => !header.Key.Span.StartsWith("__dlq."u8));
+        return Create(source, topic, record.Key, record.Value, own.Concat(Failure(source, record.Offset, reason)));
+    }
+
+    private SourceRecord EmptyLetterOf(SchedulePartition source, long offset, string reason, string omitted) =>
+        Create(source, Rules.Settings.DeadLetterTopic, default, default, [.. Failure(source, offset, reason), Header("omitted", omitted)]);
 
     // Counts and logs the dead letter, and returns its headers.
     private RecordHeader[] Failure(SchedulePartition source, long offset, string reason)

@@ -37,7 +37,7 @@ internal sealed class ScheduleRules(ScheduleSettings settings, IReadOnlyDictiona
     /// <summary>Returns the size of the largest record that can be written to a topic.</summary>
     public long BytesMaxOf(string topic) => Math.Min(settings.RequestBytes, topics[topic].MessageBytesMax);
 
-    /// <summary>Returns why a schedule cannot be written to its target, as a phrase; null if it can. A record that fails would stop the task.</summary>
+    /// <summary>Returns why a schedule cannot be written to its target, as a phrase; null if nothing speaks against it in advance.</summary>
     public string? FindObstacle(in ScheduleHeaders schedule, in ScheduleRecord record)
     {
         if (!settings.Targets.Contains(schedule.Target))

@@ -30,6 +30,13 @@ public sealed record SourceRecord : ConnectRecord
     /// <summary>Gets what happens to the open transaction after this record, with exactly-once and <c>transaction.boundary=connector</c>.</summary>
     public TransactionEnd TransactionEnd { get; init; }
 
+    /// <summary>
+    /// Gets what returns the record to send in place of this one, given the reason, if a broker refuses this one as invalid or too large.
+    /// Without it, a refusal fails the task. The worker calls it between two polls, and not with <c>transaction.boundary=connector</c>.
+    /// </summary>
+    /// <remarks>The worker waits for the records of such a poll before the next one. The offset of this record holds for its substitute.</remarks>
+    public Func<string, SourceRecord>? Substitute { get; init; }
+
     /// <summary>Returns a record that only moves the position, for a source that has read past data which it does not capture.</summary>
     public static SourceRecord OffsetOnly(
         IReadOnlyDictionary<string, object?> sourcePartition,
