@@ -132,6 +132,40 @@ public sealed class ShareWorkerTests
             limit: 1500 * Second
         );
 
+    // The options are those of docs/tasks/job-queue.md.
+    [Fact]
+    public void The_worker_of_the_guide_survives_a_slow_job_an_outage_and_a_bug() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            using var log = new LogCollector();
+            await using var workers = new SimulatedWorkers(cluster, log) { AreShared = true };
+            await PrepareAsync(client, 400);
+            await ConfigureAsync(client, "release.backoff.mode=exponential", "release.backoff.ms=2000", "partition.max.record.locks=100");
+            DateTimeOffset? outageEnd = null;
+            await using var worker = new RunningWorker(
+                cluster,
+                workers,
+                (order, cancellation) =>
+                    order.Value.Number switch
+                    {
+                        0 => cluster.Delay(40 * Second, cancellation),
+                        1 when cluster.Time.GetUtcNow() < (outageEnd ??= cluster.Time.GetUtcNow() + 4 * Second) => throw new IOException(),
+                        2 => throw new FormatException("there is no such template"),
+                        _ => Task.CompletedTask,
+                    },
+                static worker => worker.InParallel(8).Retry(0, TimeSpan.Zero).SkipRetriesOn<FormatException>().DeadLetters("dlq.mails")
+            );
+            await cluster.Delay(90 * Second);
+
+            Assert.Equal(Enumerable.Range(0, 400).Except([2]), worker.Done.Order());
+            Assert.Equal(0, worker.Done[^1]);
+            Assert.Equal(3, worker.Attempts.Count(static each => each.Number == 1));
+            await using var reader = new Consumer(client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest, AutoCommit = false });
+            reader.Assign([new("dlq.mails", 0)]);
+            Assert.Equal("2", Assert.Single(await reader.PollAsync(5 * Second)).Headers.GetText("__dlq.errors.offset"));
+        });
+
     [Fact]
     public void A_worker_whose_dead_letter_topic_cannot_work_takes_no_record() =>
         SimulatedCluster.Run(async cluster =>
@@ -166,9 +200,12 @@ public sealed class ShareWorkerTests
     private static async Task PrepareAsync(KafkaClient client, int orders)
     {
         await ProduceAsync(client, "orders", [.. Enumerable.Range(0, orders)]);
-        await client.Admin.Configs.AlterAsync(
-            new ConfigResource(ConfigResourceType.Group, "billing"),
-            [new("share.auto.offset.reset", ConfigOperation.Set, "earliest"), new("share.delivery.count.limit", ConfigOperation.Set, "3")]
-        );
+        await ConfigureAsync(client, "auto.offset.reset=earliest", "delivery.count.limit=3");
     }
+
+    private static Task ConfigureAsync(KafkaClient client, params string[] settings) =>
+        client.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Group, "billing"),
+            [.. from each in settings let pair = each.Split('=') select new ConfigChange($"share.{pair[0]}", ConfigOperation.Set, pair[1])]
+        );
 }
