@@ -61,9 +61,9 @@ public sealed class WideSpanTests
     {
         await WriteAsync(client, 1, token);
         Assert.Equal([.. Open, Behind], (await ReadAsync(client, Open.Length + 1, static _ => Acknowledgement.Accept, token)).Order());
-        // Kafka stores a new start only with the next acknowledgement.
+        // Kafka writes an acknowledgement with the start that it had before, and moves the start afterwards.
         ShareGroupOffset position = Assert.Single(await client.Admin.ShareGroups.OffsetsAsync(Name, cancellation: token));
-        Assert.InRange(position.StartOffset, Behind, Behind + 1);
+        Assert.Equal((Behind, 0), (position.StartOffset, position.Lag));
     }
 
     private static Acknowledgement OutcomeOf(long offset) =>

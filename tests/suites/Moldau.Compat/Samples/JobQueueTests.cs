@@ -41,9 +41,7 @@ public sealed class JobQueueTests(NodeFixture node)
     {
         await ProduceAsync("slow\n" + string.Concat(Enumerable.Repeat("quick\n", Behind)), token);
         await UntilAsync("sent slow", token);
-        // The worker with the slow job may have fetched another one.
-        int passed = _printed.TakeWhile(static line => line != "sent slow").Count(static line => line == "sent quick");
-        Assert.True(passed > Locks, $"only {passed} jobs have passed the slow one");
+        Assert.Equal(Behind, _printed.TakeWhile(static line => line != "sent slow").Count(static line => line == "sent quick"));
 
         await File.WriteAllTextAsync(Path.Join(folder, "outage"), "", token);
         await ProduceAsync("patient\n", token);
