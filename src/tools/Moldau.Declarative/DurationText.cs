@@ -3,7 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Moldau.Declarative;
 
-/// <summary>Parses durations with units: <c>500ms</c>, <c>90s</c>, <c>1h30m</c>, <c>3d</c>, <c>2w</c>.</summary>
+/// <summary>
+/// Parses durations with units: <c>500ms</c>, <c>90s</c>, <c>1h30m</c>, <c>3d</c>, <c>2w</c>. Also takes them as commands and pages show
+/// them: <c>30 min</c>, <c>7 days</c>.
+/// </summary>
 internal static partial class DurationText
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(300_000);
@@ -13,8 +16,11 @@ internal static partial class DurationText
         ["ms"] = 1,
         ["s"] = 1000,
         ["m"] = 60_000,
+        ["min"] = 60_000,
         ["h"] = 3_600_000,
         ["d"] = 86_400_000,
+        ["day"] = 86_400_000,
+        ["days"] = 86_400_000,
         ["w"] = 604_800_000,
     };
 
@@ -31,6 +37,6 @@ internal static partial class DurationText
         return isValid;
     }
 
-    [GeneratedRegex(@"\A(?:(?<number>[0-9]{1,15})(?<unit>ms|[smhdw]))+\z")]
+    [GeneratedRegex(@"\A(?:(?<number>[0-9]{1,15}) ?(?<unit>ms|min|days?|[smhdw]))+\z")]
     private static partial Regex Parts();
 }

@@ -150,27 +150,32 @@ public sealed class SafetyTests(MoldauCli cli)
     }
 
     [Fact]
-    public async Task An_offset_beyond_the_end_is_rejected_with_the_time_it_may_stand_for()
+    public async Task A_change_takes_a_number_beyond_the_end_for_milliseconds_but_not_for_seconds()
     {
+        const long FirstMs = 1_797_778_085_000;
         string topic = MoldauCli.NewName("beyond"),
-            group = MoldauCli.NewName("beyond");
-        (await cli.RunWithInputAsync("0\n1\n", "produce", topic)).Succeeded();
+            group = MoldauCli.NewName("beyond"),
+            lines = string.Join('\n', Enumerable.Range(0, 3).Select(static i => $$"""{"value":"a","timestamp":{{FirstMs + i}}}"""));
+        (await cli.RunAsync("topic", "create", topic, "--partitions", "1", "-c", "retention.ms=-1")).Succeeded();
+        (await cli.RunWithInputAsync(lines, "produce", topic, "--format", "json")).Succeeded();
         (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--max", "1")).Succeeded();
+
+        Finished reset = await cli.RunAsync("group", "reset", group, "--to", $"{FirstMs / 1000}");
+        Assert.Equal(2, reset.ExitCode);
+        Assert.Contains("to give a time, use 2026-12-20T14:48:05Z", reset.Errors, StringComparison.Ordinal);
+        Assert.Equal(1, (await cli.RunAsync("topic", "trim", topic, "--before", $"{FirstMs / 1000}")).ExitCode);
+
         foreach (
             string[] command in (string[][])
                 [
-                    ["group", "reset", group, "--to", "1797778085000"],
-                    ["consume", topic, "--from", "1797778085000", "--exit-at-end"],
-                    ["consume", topic, "--from", "1797778085000", "--exit-at-end", "--group", group],
+                    ["group", "reset", group, "--to"],
+                    ["topic", "trim", topic, "--before"],
                 ]
         )
         {
-            Finished run = await cli.RunAsync(command);
-            Assert.Equal(2, run.ExitCode);
-            Assert.Contains("2026-12-20T14:48:05Z", run.Errors, StringComparison.Ordinal);
+            Finished run = (await cli.RunAsync([.. command, $"{FirstMs + 2}", "--json"])).Succeeded();
+            Assert.Contains("the time 2026-12-20 14:48:05.002 UTC", run.Errors, StringComparison.Ordinal);
+            Assert.Equal(2, JsonElement.Parse(run.Output)[0].GetProperty(command[0] == "group" ? "after" : "begins").GetInt64());
         }
-
-        JsonElement partition = (await cli.JsonAsync("group", "describe", group)).GetProperty("partitions")[0];
-        Assert.Equal(1, partition.GetProperty("committed").GetInt64());
     }
 }

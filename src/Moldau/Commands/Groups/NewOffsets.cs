@@ -82,6 +82,9 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
         IReadOnlyCollection<TopicPartition> partitions = selected ?? [.. committed.Keys];
         if (partitions.Count == 0)
             throw new UsageException($"group '{group}' has no committed offsets: select partitions with --topic");
+        position = await position.OrMillisecondsAsync(session, partitions);
+        if (position.ExplainTimestamp("--to") is { } reading)
+            session.Check.Note(reading);
         if (position.FindFutureWarning("--to", session.Time) is { } future)
             Terminal.Warning(future);
         List<CommittedOffset> found = await LogOffsets.OfAsync(session, "--to", partitions, position);

@@ -151,11 +151,11 @@ internal static class ConsumeCommand
         ConsumedTopics topics
     )
     {
-        if (given is not { Offset: { } number } position)
+        if (given is not { } position)
             return given;
         position = await position.OrTimestampAsync(session, topics.Partitions);
-        if (position.Time is { } time)
-            session.Check.Note($"{option} {number}: the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC");
+        if (position.ExplainTimestamp(option) is { } reading)
+            session.Check.Note(reading);
         return position;
     }
 

@@ -38,6 +38,9 @@ internal static class TopicTrimCommand
         [
             .. (await PartitionArguments.ResolveAsync(session, session.Parsed.GetValue(Topics)!)).Distinct(),
         ];
+        position = await position.OrMillisecondsAsync(session, partitions);
+        if (position.ExplainTimestamp("--before") is { } reading)
+            session.Check.Note(reading);
         if (await TopicTrim.FindInvalidAsync(session, partitions, position) is [_, ..] invalid)
         {
             Report(session, invalid);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Operations.Groups;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Formats;
@@ -15,6 +16,9 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
 
     /// <summary>Gets the time that was given; null for other positions.</summary>
     public DateTimeOffset? Time { get; private init; }
+
+    /// <summary>Gets the number that was taken for <see cref="Time"/>; null if there was none.</summary>
+    public long? Timestamp { get; private init; }
 
     /// <exception cref="UsageException">The text does not match <see cref="Syntax"/>.</exception>
     public static OffsetArgument Parse(string option, string text, TimeProvider clock)
@@ -56,15 +60,24 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
     {
         if (Offset is not { } number || ToTime(number) is not { } time)
             return this;
-        IReadOnlyList<ListedOffset> ends = await cluster.Admin.Partitions.ListOffsetsAsync(
-            partitions,
-            OffsetSpec.Latest,
-            cancellation: cluster.Cancellation
-        );
+        IReadOnlyList<ListedOffset> ends = await LogOffsets.EndsAsync(cluster, [.. partitions]);
         // A busy partition passes a billion records, so seconds count only if every partition has answered.
         bool mayBeOffset = ends.Any(end => end.Offset >= number || (end.Error != ErrorCode.None && number < MillisecondsMin));
-        return mayBeOffset ? this : new OffsetArgument(null, OffsetSpec.At(time)) { Time = time };
+        return mayBeOffset ? this : new OffsetArgument(null, OffsetSpec.At(time)) { Time = time, Timestamp = number };
     }
+
+    /// <summary>
+    /// Returns the position for a change, as <see cref="OrTimestampAsync"/> does, but takes no seconds. They look like a mistyped offset of
+    /// a busy partition.
+    /// </summary>
+    public Task<OffsetArgument> OrMillisecondsAsync(IClusterAccess cluster, IEnumerable<TopicPartition> partitions) =>
+        Offset >= MillisecondsMin ? OrTimestampAsync(cluster, partitions) : Task.FromResult(this);
+
+    /// <summary>Returns a phrase with the time that a number was taken for; null for any other position.</summary>
+    public string? ExplainTimestamp(string option) =>
+        (Timestamp, Time) is ({ } number, { } time)
+            ? $"{option} {number}: the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC"
+            : null;
 
     /// <summary>
     /// Seeks a consumer to this position in each partition. If the record at the offset was deleted, the consumer starts at the beginning
