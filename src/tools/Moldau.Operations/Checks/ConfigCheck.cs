@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Declarative.Kinds;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using PolicyKeys = Moldau.Metadata.Configuration.PolicyKeys;
 using TopicPolicies = Moldau.Metadata.Policies.TopicPolicies;
@@ -162,13 +163,17 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
 
     private async Task WarnOfRetentionAsync(List<RetentionChange> changes)
     {
-        await new RecordLoss(check).WarnAsync(changes);
+        // Nothing may be due yet: the schemas of a registry would be lost a week later.
+        if (changes.Where(static each => each.BeginsExpiry).Select(static each => each.Topic).ToArray() is [_, ..] expiring)
+            check.Warn(
+                $"{Policy}=compact has kept the latest record of each key in {Phrases.List(expiring, ChangeCheck.NamesMax)} for ever. "
+                    + "With 'delete', retention deletes those records too"
+            );
+        await new RecordLoss(check, readers).WarnAsync(changes);
         foreach (RetentionChange change in changes)
         {
             if (change.RetentionMs is { } ms)
                 await readers.BeforeRetentionAsync(change.Topic, ms);
-            if (change.RetentionBytes is not null)
-                await readers.BeforeSizeLimitAsync(change.Topic);
         }
     }
 
@@ -178,7 +183,10 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
             effects.Min(static each => each.Lowered(RetentionMs)),
             effects.Min(static each => each.Lowered(RetentionBytes)),
             effects.Any(static each => each.BeginsCompaction)
-        );
+        )
+        {
+            BeginsExpiry = effects.Any(static each => each.BeginsExpiry),
+        };
 
     /// <summary>Returns the source that a value has once it is set for a resource.</summary>
     public static ConfigSource SourceOf(ConfigResource resource) =>
@@ -199,6 +207,9 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
     private sealed record Effect(Func<string, string?> Before, Func<string, string?> After)
     {
         public bool BeginsCompaction => Has(After, "compact") && !Has(Before, "compact");
+
+        public bool BeginsExpiry =>
+            Has(Before, "compact") && !Has(Before, "delete") && (Lowered(RetentionMs) ?? Lowered(RetentionBytes)) is not null;
 
         public Effect Under(IReadOnlyList<ConfigEntry> topic) =>
             new(key => OwnValue(topic, key) ?? Before(key), key => OwnValue(topic, key) ?? After(key));

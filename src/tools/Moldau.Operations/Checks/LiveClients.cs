@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -12,7 +13,7 @@ internal static class LiveClients
 {
     public const string Question = "which clients are affected";
 
-    /// <summary>Returns the clients of the last hour, without this command or the console; null if no broker reports any.</summary>
+    /// <summary>Returns the clients of the last hour, without the one that asks and the doctor; null if no broker reports any.</summary>
     public static Task<ClientActivity[]?> ReadAsync(ChangeCheck check) => check.Clients ??= AskAsync(check);
 
     private static async Task<ClientActivity[]?> AskAsync(ChangeCheck check)
@@ -27,9 +28,8 @@ internal static class LiveClients
         ClusterInsight insight = await InsightReader.ReadAsync(check.Cluster, InsightParts.Clients, check.Cluster.Timeout);
         foreach (string gap in insight.Gaps)
             check.Unknown(Question, gap);
-        return insight.IsAvailable
-            ? [.. insight.Clients.Where(each => each.Identity.ClientId != check.Cluster.Client.Cluster.Options.ClientId)]
-            : null;
+        string?[] own = [check.Cluster.Client.Cluster.Options.ClientId, Evidence.OwnClientId];
+        return insight.IsAvailable ? [.. insight.Clients.Where(each => !own.Contains(each.Identity.ClientId))] : null;
     }
 
     /// <summary>Names the connected clients that a change affects, after a clause with the effect.</summary>

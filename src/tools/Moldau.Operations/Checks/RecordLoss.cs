@@ -13,10 +13,14 @@ namespace Moldau.Operations.Checks;
 /// <param name="RetentionMs">The new <c>retention.ms</c>; null unless it is lower.</param>
 /// <param name="RetentionBytes">The new <c>retention.bytes</c>; null unless it is lower.</param>
 /// <param name="BeginsCompaction">Whether the topic becomes a compacted one.</param>
-internal sealed record RetentionChange(string Topic, long? RetentionMs, long? RetentionBytes, bool BeginsCompaction);
+internal sealed record RetentionChange(string Topic, long? RetentionMs, long? RetentionBytes, bool BeginsCompaction)
+{
+    /// <summary>Gets whether the topic was only compacted, and its records now expire.</summary>
+    public bool BeginsExpiry { get; init; }
+}
 
 /// <summary>Estimates how many of the present records a lower retention or compaction deletes, whether or not a group reads them.</summary>
-internal sealed class RecordLoss(ChangeCheck check)
+internal sealed class RecordLoss(ChangeCheck check, TopicReaders readers)
 {
     private const string Question = "how many records are deleted";
 
@@ -92,6 +96,9 @@ internal sealed class RecordLoss(ChangeCheck check)
             check.Warn(
                 $"retention.bytes={retentionBytes} deletes {precision} {loss}: each partition keeps {ByteSize.Text(retentionBytes)}"
             );
+        await readers.BeforeSizeLimitAsync(
+            logs.Where(log => Excess(log) > 0).ToDictionary(static log => log.Id, log => log.Start + Excess(log))
+        );
 
         // The records on the disk stand for those in the tier, too.
         long Excess(Log log)

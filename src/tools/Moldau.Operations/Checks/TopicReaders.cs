@@ -80,10 +80,10 @@ internal sealed class TopicReaders(ChangeCheck check)
             );
         });
 
-    /// <summary>Warns before a topic gets a lower <c>retention.bytes</c>.</summary>
-    public Task BeforeSizeLimitAsync(string topic) =>
+    /// <summary>Warns before a lower <c>retention.bytes</c> deletes the records of partitions up to an estimated offset.</summary>
+    public Task BeforeSizeLimitAsync(IReadOnlyDictionary<TopicPartition, long> before) =>
         check.RunAsync(Question, () =>
-            WarnOfUnreadAsync(each => each.Topic == topic, static _ => long.MaxValue, "that the lower retention.bytes may delete")
+            WarnOfUnreadAsync(before.ContainsKey, each => before[each], "that the lower retention.bytes may delete")
         );
 
     private static string Reading(string[] groups) =>

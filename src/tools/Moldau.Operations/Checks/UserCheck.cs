@@ -9,6 +9,7 @@ namespace Moldau.Operations.Checks;
 /// <summary>Warns of changes of SCRAM users that lock somebody out, or that miss the user who is meant.</summary>
 internal static class UserCheck
 {
+    private const string Prefix = $"{Principal.User}:";
     private const int UsersAtOnce = 32;
 
     /// <summary>Returns the name with which a client logs in; null if it has no password.</summary>
@@ -18,7 +19,6 @@ internal static class UserCheck
     /// <summary>Returns the user whose name differs from a text only in case, blanks or the prefix <c>User:</c>; null if there is none.</summary>
     public static string? FindSimilar(IEnumerable<ScramUser> known, string text)
     {
-        const string Prefix = $"{Principal.User}:";
         string bare = text.Trim();
         if (bare.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
             bare = bare[Prefix.Length..].Trim();
@@ -32,6 +32,10 @@ internal static class UserCheck
             await LiveClients.WarnOfPasswordAsync(check, user);
         else if (FindSimilar(known, user) is { } similar)
             check.Warn($"'{user}' is a new user. The password of '{similar}' stays as it is");
+        else if (user.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
+            check.Warn(
+                $"'{user[..Prefix.Length]}' becomes a part of the name: clients have to send it, and ACLs for {user} do not apply to them"
+            );
         else if (user != user.Trim())
             check.Warn($"the name '{user}' begins or ends with a blank, which clients have to send too");
     }
