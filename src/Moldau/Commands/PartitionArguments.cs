@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Commands;
@@ -10,7 +10,7 @@ namespace Moldau.Commands;
 /// <summary>Parses arguments that select whole topics (<c>TOPIC</c>) or some of their partitions (<c>TOPIC:0,2</c>).</summary>
 internal static class PartitionArguments
 {
-    public const string Syntax = "TOPIC[:N,N]";
+    public const string Syntax = PartitionText.Syntax;
 
     /// <summary>The option that selects partitions of the topics that a command names.</summary>
     public static readonly Option<int[]> Numbers = new("--partition", "-p")
@@ -27,21 +27,12 @@ internal static class PartitionArguments
         List<TopicPartition> partitions = [];
         foreach (string text in texts)
         {
-            int colon = text.LastIndexOf(':');
-            string topic = colon < 0 ? text : text[..colon];
+            (string topic, int[]? named) = PartitionText.Parse(text);
             TopicMetadata found = await DescribedTopic.FindAsync(session, topic);
-            IEnumerable<int> numbers =
-                colon < 0
-                    ? found.Partitions.Select(static partition => partition.Number)
-                    : text[(colon + 1)..].Split(',').Select(number => Parse(text, number));
+            IEnumerable<int> numbers = named ?? found.Partitions.Select(static partition => partition.Number);
             partitions.AddRange(numbers.Select(number => new TopicPartition(topic, number)));
         }
 
         return partitions;
     }
-
-    private static int Parse(string text, string number) =>
-        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
-            ? partition
-            : throw new UsageException($"{text}: expected {Syntax}");
 }

@@ -86,5 +86,6 @@ internal static class ConsolePages
             ["/records"] = RecordsPage.WriteForm,
             ["/tail"] = TailPage.WriteForm,
             ["/access"] = AccessPage.WriteForm,
+            ["/usage"] = UsagePage.WriteForm,
         };
 }

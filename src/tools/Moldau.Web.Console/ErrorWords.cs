@@ -4,7 +4,7 @@ using Moldau.Security;
 
 namespace Moldau.Web;
 
-/// <summary>Replaces the names of Kafka's error codes in messages by words.</summary>
+/// <summary>Replaces the names of Kafka's error codes in messages by words, and leaves only the reason of a registry's refusal.</summary>
 internal static partial class ErrorWords
 {
     private static readonly Dictionary<string, ErrorCode> Codes = Enum.GetValues<ErrorCode>()
@@ -13,7 +13,10 @@ internal static partial class ErrorWords
 
     /// <summary>Returns a message in words. A code counts only where the client puts it, so that a topic of that name keeps its name.</summary>
     public static string In(string message) =>
-        Code().Replace(message, static found => Codes.TryGetValue(found.Value, out ErrorCode code) ? Of(code) : found.Value);
+        Code()
+            .Replace(RegistryRefusal().Replace(message, "$1"), static found =>
+                Codes.TryGetValue(found.Value, out ErrorCode code) ? Of(code) : found.Value
+            );
 
     private static string Of(ErrorCode code) =>
         code switch
@@ -39,4 +42,7 @@ internal static partial class ErrorWords
 
     [GeneratedRegex(@"(?<=: |\()[A-Z]+(?:_[A-Z]+)+(?=[ .,;:)]|\z)")]
     private static partial Regex Code();
+
+    [GeneratedRegex(@"\A[A-Z]+ https?://\S+: (.+) \(HTTP (?:404|409|422)\)\z", RegexOptions.Singleline)]
+    private static partial Regex RegistryRefusal();
 }

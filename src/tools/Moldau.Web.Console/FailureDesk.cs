@@ -33,6 +33,9 @@ internal sealed class FailureDesk(ILogger logger, CancellationToken stopping)
             // Browsers would ask for a login of their own after 401.
             case SchemaRegistryException { Status: >= 400 and < 500 } refusal:
                 return new(refusal.Status == 401 ? 403 : refusal.Status.Value, refusal.Message);
+            // The advice for these names options of the command line, which a visitor cannot change.
+            case KafkaConnectionException or SchemaRegistryException { Status: null }:
+                return new(StatusOf(((KafkaException)failure).Code), failure.Message);
             case KafkaException kafka:
                 return new(StatusOf(kafka.Code), FailureText.Of(kafka));
             case OperationCanceledException when stopping.IsCancellationRequested:

@@ -42,6 +42,150 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
         Assert.NotEqual(ConfigSource.DynamicTopic, configs.Single(each => each.Name == key).Source);
     }
 
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("compact,delete")]
+    [InlineData("")]
+    public async Task A_compacted_topic_begins_to_expire_only_after_a_warning_although_nothing_is_due(string policy)
+    {
+        string topic = MoldauCli.NewName("state");
+        await Browser.ActAsync("create-topic", ("name", topic), ("settings", "cleanup.policy=compact"));
+
+        (HttpStatusCode status, string page) = await Browser.ProposeAsync(
+            "set-topic",
+            ("topic", topic),
+            ("setting", "cleanup.policy"),
+            ("value", policy)
+        );
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains($"has kept the latest record of each key in {topic} for ever", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_size_limit_that_deletes_nothing_does_not_warn_of_unread_records()
+    {
+        string topic = await FillAsync();
+        await scene.Cluster.CommitAsync(MoldauCli.NewName("behind"), topic, 3);
+        (string, string)[] form = [("topic", topic), ("setting", "retention.bytes")];
+
+        Assert.Equal(HttpStatusCode.OK, (await Browser.ProposeAsync("set-topic", [.. form, ("value", "10 GB")])).Status);
+        Assert.Contains("(7 records)", (await Browser.ProposeAsync("set-topic", [.. form, ("value", "1")])).Page, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("max.partitions=2", "partitions")]
+    [InlineData("min.replicas=2", "replicas")]
+    [InlineData("retention.ms=..1000", "settings")]
+    [InlineData("max.bytes=1000", "settings")]
+    public async Task The_refusal_of_a_policy_stands_beside_the_field_that_violates_it(string policy, string field)
+    {
+        string topic = MoldauCli.NewName("governed");
+        await Admin.Configs.AlterAsync(
+            new(ConfigResourceType.Broker, ""),
+            [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, policy)],
+            validateOnly: false,
+            Cancellation
+        );
+
+        string page = (
+            await Browser.ActAsync(
+                "create-topic",
+                ("name", topic),
+                ("partitions", "3"),
+                ("replicas", "1"),
+                ("settings", "retention.ms=3d retention.bytes=1G")
+            )
+        ).Page;
+
+        Assert.Equal(field, PageText.Mistake(page).Field);
+        Assert.Contains("violates its policy", PageText.Mistake(page).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(
+        "add-permission",
+        "user=bob|operation=Read|resource=topic:a|host=localhost",
+        "host",
+        "'allow User:bob read topic:a from localhost'"
+    )]
+    [InlineData("add-permission", "user=bob|operation=read|resource=topic:a b|host=10.0.0.1", "resource", "'")]
+    [InlineData("add-permission", "user=ann,bob|operation=read|resource=topic:a|permission=deny", "user", "'User:ann,bob'")]
+    [InlineData("set-broker", "broker=1|setting=log.retention.hours|value=1", "setting", "configuration of broker 1")]
+    [InlineData("register-schema", "subject=broken|type=Avro|schema={", "schema", "Invalid schema")]
+    public async Task A_mistake_stands_beside_the_field_that_has_it(string form, string typed, string field, string beginning)
+    {
+        (string, string)[] fields = [.. from each in typed.Split('|') let pair = each.Split('=', 2) select (pair[0], pair[1])];
+
+        (string found, string message) = PageText.Mistake((await Browser.ActAsync(form, fields)).Page);
+
+        Assert.Equal(field, found);
+        Assert.StartsWith(beginning, message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deny_ACL_is_listed_as_one()
+    {
+        string page = (
+            await Browser.ActAsync("add-permission", ("user", "eve"), ("operation", "all"), ("resource", "topic:*"), ("permission", "deny"))
+        ).Page;
+
+        Assert.Equal(["deny", "all", "topic:*"], PageText.Rows(page).Single(static row => row[0] == "User:eve")[1..4]);
+    }
+
+    [Fact]
+    public async Task A_name_that_is_written_as_in_an_ACL_gets_advice_in_the_words_of_the_form()
+    {
+        string user = (await Browser.ProposeAsync("add-user", ("user", "User:carol"), ("password", "secret"))).Page,
+            quota = (await Browser.ProposeAsync("set-quota", ("user", "*"), ("limit", "1M"))).Page;
+
+        Assert.Contains("'User:' becomes a part of the name", PageText.Of(user), StringComparison.Ordinal);
+        Assert.Contains("use <default>.", PageText.Of(quota), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_reset_takes_partitions_and_includes_those_of_its_topic_that_have_no_offset()
+    {
+        string topic = await FillAsync(),
+            group = MoldauCli.NewName("behind");
+        await scene.Cluster.CommitAsync(group, topic, 3);
+        await Browser.ActAsync("add-partitions", ("topic", topic), ("partitions", "3"));
+        async Task<string> PreviewAsync(string selection) =>
+            (await Browser.ActAsync("reset-group", ("id", group), ("to", "beginning"), ("topic", selection))).Page;
+
+        Assert.Equal(["3", "–", "–"], PageText.Rows(await PreviewAsync(topic)).Select(static row => row[2]));
+        Assert.Equal("topic", PageText.Mistake(await PreviewAsync($"{topic}:3")).Field);
+        await Browser.ActAsync("move-group", ("id", group), ("offsets", PageText.ValueOf(await PreviewAsync($"{topic}:1, 2"), "offsets")));
+
+        IReadOnlyList<CommittedOffset> offsets = await Admin.Groups.OffsetsAsync(group, cancellation: Cancellation);
+        Assert.Equal([3L, 0, 0], offsets.OrderBy(static each => each.Partition.Partition).Select(static each => each.Offset));
+    }
+
+    [Fact]
+    public async Task A_reset_and_a_trim_take_a_time_in_milliseconds_but_not_in_seconds()
+    {
+        string topic = await FillAsync(),
+            group = MoldauCli.NewName("behind");
+        await scene.Cluster.CommitAsync(group, topic, 3);
+        DateTimeOffset time = TimeProvider.System.GetUtcNow().AddHours(-1);
+        async Task<(string Reset, string Trim)> ProposeAsync(long number) =>
+            (
+                (await Browser.ProposeAsync("reset-group", ("id", group), ("to", $"{number}"))).Page,
+                (await Browser.ProposeAsync("trim-topic", ("topic", topic), ("confirmed", topic), ("before", $"{number}"))).Page
+            );
+
+        (string reset, string trim) = await ProposeAsync(time.ToUnixTimeMilliseconds());
+        Assert.Equal("6", Assert.Single(PageText.Rows(reset))[3]);
+        Assert.Contains(
+            $"6 records of {topic}: those from before {Numbers.Time(time.ToUnixTimeMilliseconds())}",
+            trim,
+            StringComparison.Ordinal
+        );
+
+        (reset, trim) = await ProposeAsync(time.ToUnixTimeSeconds());
+        Assert.Equal(("to", "before"), (PageText.Mistake(reset).Field, PageText.Mistake(trim).Field));
+    }
+
     [Fact]
     public async Task A_deleted_config_is_judged_and_read_back_as_the_default_of_its_policy()
     {
@@ -266,6 +410,7 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
 
     [Theory]
     [InlineData("retention.ms=3d", "retention.ms=259200000")]
+    [InlineData("a.ms=7 days b.ms=1 day, c.ms=30 min d.ms=2 h", "a.ms=604800000 b.ms=86400000 c.ms=1800000 d.ms=7200000")]
     [InlineData("a.ms=1h30m, b.ms=500ms,c.ms=-1 d.ms=10M", "a.ms=5400000 b.ms=500 c.ms=-1 d.ms=10M")]
     [InlineData("cleanup.policy=compact,delete,segment.bytes=10M,", "cleanup.policy=compact,delete segment.bytes=10485760")]
     [InlineData("leader.replication.throttled.replicas=0:1,1:2", "leader.replication.throttled.replicas=0:1,1:2")]

@@ -402,7 +402,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
         string page = await admin.PageAsync($"users{PageText.LinkTo(await admin.PageAsync("users"), "Resource")}");
         Assert.Equal(
             ["User:zoe", "User:ada"],
-            PageText.Rows(page).Where(static row => row is [_, _, "topic:sorted-a" or "topic:sorted-b", ..]).Select(static row => row[0])
+            PageText.Rows(page).Where(static row => row is [_, _, _, "topic:sorted-a" or "topic:sorted-b", ..]).Select(static row => row[0])
         );
     }
 

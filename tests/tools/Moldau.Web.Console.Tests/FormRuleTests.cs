@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Moldau.Client.Admin;
+using Moldau.Processes;
+using Moldau.Testing;
 using Moldau.Web.Forms;
 
 namespace Moldau.Web.Tests;
@@ -9,9 +11,6 @@ namespace Moldau.Web.Tests;
 public sealed partial class FormRuleTests
 {
     private const string Schema = """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}""";
-
-    // These need a table worker or a second cluster. TableCommandTests and the tests of mirrors make their changes.
-    private static readonly string[] WithoutSubject = ["pause-table", "resume-table", "retry-table", "pause-mirror", "resume-mirror"];
 
     private static readonly string Connector = $"connector?name={Uri.EscapeDataString(JavaWorker.Name)}";
 
@@ -80,11 +79,21 @@ public sealed partial class FormRuleTests
         new("topic?name=orders", "delete-topic", "confirmed=orders", "confirmed=order", "Topic orders is deleted"),
     ];
 
+    // These need the services of the moldau binary.
+    private static readonly Step[] OfServices =
+    [
+        new("table?name=orders", "pause-table", "", null, "Table orders is paused"),
+        new("table?name=orders", "resume-table", "", null, "Table orders is resumed"),
+        new("table?name=orders", "retry-table", "", null, "asked to replay the error rows of orders"),
+        new("mirror?name=old", "pause-mirror", "", null, "Mirror old is paused"),
+        new("mirror?name=old", "resume-mirror", "", null, "Mirror old is resumed"),
+    ];
+
     [Fact]
     public void Every_form_is_a_part_of_the_day() =>
         Assert.Equal(
             ConsolePages.Actions.Values.Select(static form => form.Path).Order(),
-            Day.Select(static step => step.Form).Concat(WithoutSubject).Order()
+            Day.Concat(OfServices).Select(static step => step.Form).Order()
         );
 
     [Fact]
@@ -96,29 +105,79 @@ public sealed partial class FormRuleTests
         await cluster.CommitAsync("billing", "bills", 0);
         await cluster.Kafka.CreateTopicAsync("payments");
         await cluster.BeginAsync("slow", "payments", "open");
-        List<(string Address, Dictionary<string, string> Fields)> sent = [];
-        foreach (Step step in Day)
-        {
-            string page = await cluster.Browser.PageAsync(step.Page),
-                address = PageText.FormAt(page, step.Form);
-            string form = page[page.IndexOf($"action=\"{step.Form}", StringComparison.Ordinal)..];
-            Dictionary<string, string> fields = Parse(step.Fields);
-            foreach (string hidden in (string[])["once", "back", "offsets"])
-                fields[hidden] = PageText.ValueOf(form, hidden);
-            if (step.Mistake is not null)
-                await CheckMistakeAsync(cluster.Browser, step, address, fields);
-            await CheckOnceAsync(cluster.Browser, step, address, fields);
-            sent.Add((address, fields));
-        }
+
+        List<(string Address, Dictionary<string, string> Fields)> sent = await CheckAsync(cluster.Browser, Day);
 
         Assert.Equal(["restart", "pause", "resume"], worker.Orders);
         // The pages of yesterday are still open, and their subjects are gone.
         string before = await StateAsync(cluster.Kafka.Client.Admin);
         foreach ((string address, Dictionary<string, string> fields) in sent.Where(static each => IsOfDeletedSubject(each.Address)))
             await CheckRefusalAsync(cluster.Browser, address, [.. Pairs(fields), ("once", "another page")]);
-        foreach (string path in WithoutSubject)
-            await CheckRefusalAsync(cluster.Browser, path, [("name", "none")]);
         Assert.Equal(before, await StateAsync(cluster.Kafka.Client.Admin));
+    }
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task The_forms_of_tables_and_mirrors_follow_the_same_rules()
+    {
+        await using TestKafka source = await TestKafka.StartAsync();
+        await using var node = new TemporaryNode();
+        int port = FreePorts.NextPair();
+        string lake = node.PathOf("lake").Replace('\\', '/');
+        await node.LaunchAsync(
+            new Dictionary<string, string>
+            {
+                ["moldau.console.listener"] = $"{port}",
+                ["moldau.console.wait.ms"] = "60000",
+                ["moldau.tables.places"] = lake,
+                ["offsets.topic.num.partitions"] = "1",
+                ["transaction.state.log.num.partitions"] = "1",
+            }
+        );
+        using var browser = new Browser($"http://127.0.0.1:{port}/");
+        await RunAsync(["produce", "orders"], """{"id":1}""");
+        await RunAsync(["table", "create", "orders", "--to", $"{lake}/orders"]);
+        await RunAsync(["mirror", "create", "old", "--from", source.BootstrapServers, "--topics", "later-*"]);
+
+        List<(string Address, Dictionary<string, string> Fields)> sent = await CheckAsync(browser, OfServices);
+
+        await RunAsync(["table", "delete", "orders"]);
+        await RunAsync(["mirror", "delete", "old"]);
+        foreach ((string address, Dictionary<string, string> fields) in sent)
+            await CheckRefusalAsync(browser, address, [.. Pairs(fields), ("once", "another page")]);
+        foreach (string list in (string[])["tables", "mirrors"])
+            Assert.Empty(PageText.Rows(await browser.PageAsync(list)));
+
+        async Task RunAsync(string[] words, string? input = null) =>
+            (
+                await ChildProcess.RunAsync(
+                    MoldauCli.Executable,
+                    [.. words, "--bootstrap", node.Node.Setup.Bootstrap],
+                    input,
+                    token: TestContext.Current.CancellationToken
+                )
+            ).Succeeded();
+    }
+
+    // Returns the forms as they were sent.
+    private static async Task<List<(string Address, Dictionary<string, string> Fields)>> CheckAsync(Browser browser, Step[] steps)
+    {
+        List<(string, Dictionary<string, string>)> sent = [];
+        foreach (Step step in steps)
+        {
+            string page = await browser.PageAsync(step.Page),
+                address = PageText.FormAt(page, step.Form);
+            string form = page[page.IndexOf($"action=\"{step.Form}", StringComparison.Ordinal)..];
+            Dictionary<string, string> fields = Parse(step.Fields);
+            foreach (string hidden in (string[])["once", "back", "offsets"])
+                fields[hidden] = PageText.ValueOf(form, hidden);
+            if (step.Mistake is not null)
+                await CheckMistakeAsync(browser, step, address, fields);
+            await CheckOnceAsync(browser, step, address, fields);
+            sent.Add((address, fields));
+        }
+
+        return sent;
     }
 
     private static async Task CheckMistakeAsync(Browser browser, Step step, string address, Dictionary<string, string> right)

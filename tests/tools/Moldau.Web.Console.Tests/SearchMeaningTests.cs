@@ -64,6 +64,18 @@ public sealed class SearchMeaningTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_search_shows_a_blank_that_was_pasted_with_its_text()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await FillAsync(cluster.Kafka, 1, [(0, "k7"), (0, "")]);
+
+        foreach (string field in (string[])["q", "key"])
+            Assert.Contains("The search is for 'k7␣'", await cluster.Browser.PageAsync($"{Records}&{field}=k7+"), StringComparison.Ordinal);
+        Assert.DoesNotContain("The search is for", await cluster.Browser.PageAsync($"{Records}&q=k+7"), StringComparison.Ordinal);
+        Assert.Equal(["empty", "k7"], ValuesIn(await cluster.Browser.PageAsync(Records)));
+    }
+
+    [Fact]
     public async Task A_start_includes_its_record_and_may_be_a_time_in_milliseconds()
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
@@ -76,7 +88,7 @@ public sealed class SearchMeaningTests(MoldauCli cli)
             Assert.Equal(["2", "1", "0"], ValuesIn(page));
             Assert.Equal(["2", "3", "4"], ValuesIn(await cluster.Browser.PageAsync($"{address}&order=oldest")));
             Assert.Contains(
-                start == "2" ? "from offset 2" : $"from the time {Numbers.Time(FirstMs + 2)} UTC",
+                start == "2" ? "Records up to offset 2" : $"Records up to the time {Numbers.Time(FirstMs + 2)} UTC",
                 page,
                 StringComparison.Ordinal
             );

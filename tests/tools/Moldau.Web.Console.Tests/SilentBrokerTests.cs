@@ -110,6 +110,22 @@ public sealed class SilentBrokerTests
     }
 
     [Fact]
+    public async Task A_broker_that_is_late_with_one_answer_is_told_from_one_that_is_down()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+            options: new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
+        );
+        string broker = $"Broker 1 at {cluster.Kafka.BootstrapServers}";
+        await cluster.Browser.UntilAsync("groups", "There are no groups");
+
+        cluster.Kafka.DelayAnswersTo("moldau-console", TimeSpan.FromMinutes(10), ApiKey.ListGroups);
+        await cluster.Browser.UntilAsync("groups", $"{broker} runs, but is late with an answer");
+
+        cluster.Kafka.Kill(1);
+        await cluster.Browser.UntilAsync("groups", $"{broker} does not answer");
+    }
+
+    [Fact]
     public async Task Charts_go_on_without_the_silent_broker()
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(

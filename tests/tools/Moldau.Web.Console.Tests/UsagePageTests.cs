@@ -16,6 +16,11 @@ public sealed class UsagePageTests
         Assert.Equal("billing. billing.a billing.b", string.Join(' ', rows.Select(static row => row[0])));
         Assert.Equal("2 0 3", string.Join(' ', rows[0][2..5]));
         Assert.Equal("2", rows[1][2]);
+        foreach (string days in (string[])["week", "0"])
+        {
+            string page = (await cluster.Browser.OpenAsync($"usage?team=billing&days={days}")).Page;
+            Assert.Equal(("days", "billing"), (PageText.Mistake(page).Field, PageText.ValueOf(page, "team")));
+        }
     }
 
     [Fact]

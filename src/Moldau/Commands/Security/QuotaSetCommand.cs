@@ -36,7 +36,7 @@ internal static class QuotaSetCommand
         Dictionary<string, double?> changes = KeyValueParser
             .ParseAll("set", session.Parsed.GetValue(Values)!)
             .ToDictionary(static pair => pair.Key, static pair => QuotaText.Limit(pair.Key, pair.Value));
-        await QuotaCheck.BeforeChangeAsync(session.Check, entity, changes);
+        await QuotaCheck.BeforeChangeAsync(session.Check, entity, changes, QuotaNotation.Options);
         await session.Admin.Quotas.AlterAsync(entity, changes, DryRun.IsRequested(session), session.Cancellation);
         return ResultReport.Succeeded(
             session.Json,

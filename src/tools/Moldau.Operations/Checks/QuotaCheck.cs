@@ -12,12 +12,13 @@ internal static class QuotaCheck
     public static async Task BeforeChangeAsync(
         ChangeCheck check,
         IReadOnlyList<QuotaEntityPart> entity,
-        IReadOnlyDictionary<string, double?> limits
+        IReadOnlyDictionary<string, double?> limits,
+        QuotaNotation notation
     )
     {
         ILookup<bool, string> isSet = limits.ToLookup(static each => each.Value is not null, static each => each.Key);
         if (isSet.Contains(true))
-            await NameLimitedAsync(check, entity, isSet[true], isInFile: false);
+            await NameLimitedAsync(check, entity, isSet[true], notation);
         if (!isSet.Contains(false))
             return;
         await check.RunAsync("whether the quota exists", async () =>
@@ -38,14 +39,14 @@ internal static class QuotaCheck
     ) =>
         entity is [{ Type: QuotaEntityType.User, Name: { } user }] && newUsers.Contains(user)
             ? Task.CompletedTask
-            : NameLimitedAsync(check, entity, keys, isInFile: true);
+            : NameLimitedAsync(check, entity, keys, QuotaNotation.File);
 
     // Warns if the quotas limit nobody, or not those that may be meant.
     private static async Task NameLimitedAsync(
         ChangeCheck check,
         IReadOnlyList<QuotaEntityPart> entity,
         IEnumerable<string> keys,
-        bool isInFile
+        QuotaNotation notation
     )
     {
         ClientActivity[]? known = null;
@@ -53,11 +54,11 @@ internal static class QuotaCheck
         ClientActivity[] covered = [.. known?.Where(each => QuotaReach.Covers(entity, each.Identity)) ?? []];
         if (entity is [{ Type: QuotaEntityType.ClientId, Name: { } id }] && DefaultClientIds.Contains(id))
             check.Warn(
-                $"'{id}' is a default client id, so all applications that set none share this quota. {(isInFile ? "A user" : "--user")} narrows it"
+                $"'{id}' is a default client id, so all applications that set none share this quota. {(notation == QuotaNotation.Options ? "--user" : "A user")} narrows it"
             );
         if (covered.Length > 0)
             await check.RunAsync("which quotas take precedence", () => NameAsync(check, entity, keys, covered));
-        else if (entity.Select(part => QuotaReach.ExplainSpelling(part, isInFile)).OfType<string>().FirstOrDefault() is { } spelling)
+        else if (entity.Select(part => QuotaReach.ExplainSpelling(part, notation)).OfType<string>().FirstOrDefault() is { } spelling)
             check.Warn($"this quota limits nobody: {spelling}");
         else if (known is not null && entity.Any(static part => part.Name is not null))
             check.Warn(

@@ -52,7 +52,9 @@ internal static class AclArguments
             .. text.Split(',')
                 .Select(static name =>
                 {
-                    AclOperation found = AclText.Operations.FirstOrDefault(each => each.Name == name.Trim()).Operation;
+                    AclOperation found = AclText
+                        .Operations.FirstOrDefault(each => each.Name.Equals(name.Trim(), StringComparison.OrdinalIgnoreCase))
+                        .Operation;
                     return found != default
                         ? found
                         : throw new UsageException(

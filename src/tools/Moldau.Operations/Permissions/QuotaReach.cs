@@ -24,7 +24,7 @@ internal static class QuotaReach
         RankOf(one).CompareTo(RankOf(other)) < 0;
 
     /// <summary>Returns why a name that is written as in an ACL limits nobody, and what to write; null if it looks right.</summary>
-    public static string? ExplainSpelling(QuotaEntityPart part, bool isInFile = false)
+    public static string? ExplainSpelling(QuotaEntityPart part, QuotaNotation notation)
     {
         string option = part.Type switch
         {
@@ -32,12 +32,24 @@ internal static class QuotaReach
             QuotaEntityType.ClientId => "client-id",
             _ => "ip",
         };
-        string byDefault = isInFile ? $"'{option}: {{default: true}}'" : $"--default-{option}";
+        string byDefault = notation switch
+        {
+            QuotaNotation.Options => $"--default-{option}",
+            QuotaNotation.File => $"'{option}: {{default: true}}'",
+            _ => QuotaText.Default,
+        };
+        string UserOf(string name) =>
+            notation switch
+            {
+                QuotaNotation.Options => $"--user {name}",
+                QuotaNotation.File => $"'user: {name}'",
+                _ => $"'{name}'",
+            };
         return part.Name?.Trim().Split(':', 2) switch
         {
             ["*"] or [_, "*"] => $"a quota takes '{part.Name}' literally. For everybody without a quota of their own, use {byDefault}",
             [var type, var name] when option == "user" && type.Equals("User", StringComparison.OrdinalIgnoreCase) && !name.Contains('*') =>
-                $"unlike an ACL, a quota names a user without '{type}:'. Use {(isInFile ? $"'user: {name}'" : $"--user {name}")}",
+                $"unlike an ACL, a quota names a user without '{type}:'. Use {UserOf(name)}",
             [var type, _] when option == "user" && type.Equals("Role", StringComparison.OrdinalIgnoreCase) =>
                 "roles have no quotas. Set one for each member",
             not null when part.Name.AsSpan().ContainsAny("*?") =>

@@ -92,16 +92,21 @@ internal static class AclActions
                 Permission = form.Chosen(Permission) == "deny" ? AclPermission.Deny : AclPermission.Allow,
             }),
         ];
-        // Checks can be skipped, but an invalid entry is always refused. With a harmless user, the resource is the cause.
-        form.Parse("resource", _ =>
-            AclArguments.Validate(entries.Select(static each => each with { Principal = "User:a" }), areLiteral: false)
-        );
-        form.Parse("user", _ => AclArguments.Validate(entries, areLiteral: false));
+        Validate(form, entries[0]);
         await form.CheckAsync(check => AclCheck.BeforeAdditionAsync(check, entries, areLiteral: false));
         await cluster.Admin.Acls.CreateAsync(entries, cluster.Cancellation);
         return await form.ReadBackAsync(form.Back ?? Section, $"Added: {string.Join("; ", entries.Select(AclText.Of))}.", async () =>
             !entries.Except(await ListAsync(cluster, principal)).Any()
         );
+    }
+
+    // Checks can be skipped, but an invalid entry is always refused. The fields are added one by one, so that the cause is known.
+    private static void Validate(FormRequest form, AclEntry entry)
+    {
+        AclEntry anywhere = entry with { Host = "*" },
+            anything = anywhere with { ResourceName = "*", Pattern = PatternType.Literal };
+        foreach ((string field, AclEntry part) in new[] { ("user", anything), ("resource", anywhere), ("host", entry) })
+            form.Parse(field, _ => AclArguments.Validate([part], areLiteral: false));
     }
 
     private static async Task<Outcome> RemoveAsync(FormRequest form)

@@ -17,7 +17,7 @@ internal static class ConfigActions
 
     private static readonly Field[] Fields =
     [
-        new(Setting, "Config") { IsRequired = true },
+        new(Setting, "Config") { IsRequired = true, Phrases = ["Cannot update these configs dynamically"] },
         new("value", "Value")
         {
             Placeholder = "the default",

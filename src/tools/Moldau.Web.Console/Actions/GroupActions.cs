@@ -31,7 +31,7 @@ internal static class GroupActions
                 IsWide = true,
                 Placeholder = "beginning, end, an offset, -1h30m or a time",
             },
-            new("topic", "Topic") { Placeholder = "all" }
+            new("topic", "Topic or partitions") { Placeholder = "all, orders or orders:0,2" }
         )
         {
             Section = Section,
@@ -73,9 +73,9 @@ internal static class GroupActions
             throw HasMembers(group);
         // A commit would create the group, or give it a topic that it has lost.
         Dictionary<TopicPartition, long> present = await ResetPlan.OffsetsOfAsync(positions);
-        if (!moves.All(each => present.ContainsKey(each.Partition)))
+        if (moves.Select(static each => each.Partition.Topic).Except(present.Keys.Select(static each => each.Topic)).Any())
             throw new PageException(404, $"Group '{group}' has none of these offsets any more: it was deleted, or one of its topics was.");
-        if (!moves.All(each => present[each.Partition] == each.Before))
+        if (!moves.All(each => present.GetValueOrDefault(each.Partition, ResetPlan.NoOffset) == each.Before))
             throw new PageException(409, $"The offsets of group '{group}' have changed since the preview. Begin the reset again.");
         IReadOnlyList<CommittedOffset> results = await positions.WriteAsync([
             .. moves.Select(static each => new CommittedOffset(each.Partition, each.After)),
@@ -87,7 +87,7 @@ internal static class GroupActions
             $"Group {Names.Shown(group)} is reset in {Numbers.Of(moves.Length, "partition")}.",
             async () =>
                 await ResetPlan.OffsetsOfAsync(positions) is var now
-                && moves.All(each => now.GetValueOrDefault(each.Partition, -1) == each.After)
+                && moves.All(each => now.GetValueOrDefault(each.Partition, ResetPlan.NoOffset) == each.After)
         );
     }
 

@@ -131,7 +131,7 @@ internal static class QuotaActions
         {
             // A change that the cluster refuses needs no warning.
             await cluster.Admin.Quotas.AlterAsync(entity, change, validateOnly: true, cluster.Cancellation);
-            await QuotaCheck.BeforeChangeAsync(check, entity, change);
+            await QuotaCheck.BeforeChangeAsync(check, entity, change, QuotaNotation.Form);
         });
         await cluster.Admin.Quotas.AlterAsync(entity, change, cancellation: cluster.Cancellation);
         string result = limit?.ToString("#,0.######", CultureInfo.InvariantCulture) ?? "not limited";

@@ -1,8 +1,10 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Protocol;
+using Moldau.Web.Pages;
 
 namespace Moldau.Web.Actions;
 
@@ -27,6 +29,9 @@ internal sealed record OffsetMove(TopicPartition Partition, long Before, long Af
 /// <param name="Warnings">The warnings of <c>moldau group reset --dry-run</c>, as phrases.</param>
 internal sealed record ResetPlan(string Group, OffsetArgument Position, OffsetMove[] Moves, string[] Warnings)
 {
+    /// <summary>The offset of a partition in which the group has none.</summary>
+    public const long NoOffset = -1;
+
     private const string To = "To";
 
     /// <summary>Returns the offsets of a group in the topics that the reader may describe.</summary>
@@ -38,17 +43,11 @@ internal sealed record ResetPlan(string Group, OffsetArgument Position, OffsetMo
     public static async Task<ResetPlan> FindAsync(PageRequest page)
     {
         IClusterAccess cluster = page.Cluster;
-        string group = page.Required("id"),
-            topic = page["topic"];
+        string group = page.Required("id");
         OffsetArgument position = page.Parse("to", text => OffsetArgument.Parse(To, text, cluster.Time));
         GroupPositions positions = await GroupPositions.OpenAsync(cluster, group);
-        Dictionary<TopicPartition, long> before = (await (topic.Length == 0 ? positions.ReadAsync() : positions.ReadVisibleAsync()))
-            .Where(each => topic.Length == 0 || each.Partition.Topic == topic)
-            .ToDictionary(static each => each.Partition, static each => each.Offset);
-        if (before.Count == 0)
-            throw topic.Length == 0
-                ? new PageException(404, $"Group '{group}' has no offsets.")
-                : PageRequest.Mistake("topic", $"Group '{group}' has no offsets for topic '{topic}'.", 404);
+        Dictionary<TopicPartition, long> before = await SelectAsync(page, group, positions);
+        position = await position.OrMillisecondsAsync(cluster, before.Keys);
         List<CommittedOffset> after = await FindOffsetsAsync(cluster, before.Keys, position);
         Dictionary<TopicPartition, long> starts = await LogOffsets.ListAsync(cluster, before.Keys, OffsetSpec.Earliest);
         string?[] warnings =
@@ -63,6 +62,27 @@ internal sealed record ResetPlan(string Group, OffsetArgument Position, OffsetMo
             .OrderBy(static each => each.Partition, TopicOrder.Partitions)
             .Select(each => new OffsetMove(each.Partition, before[each.Partition], each.Offset, starts[each.Partition]));
         return new ResetPlan(group, position, [.. moves], [.. warnings.OfType<string>()]);
+    }
+
+    // Returns the present offsets. As with the command, a topic includes the partitions in which the group has none yet.
+    private static async Task<Dictionary<TopicPartition, long>> SelectAsync(PageRequest page, string group, GroupPositions positions)
+    {
+        if (page["topic"].Length == 0)
+        {
+            IReadOnlyList<CommittedOffset> all = await positions.ReadAsync();
+            return all.Count > 0
+                ? all.ToDictionary(static each => each.Partition, static each => each.Offset)
+                : throw new PageException(404, $"Group '{group}' has no offsets.");
+        }
+
+        (string name, int[]? numbers) = page.Parse("topic", PartitionText.Parse);
+        Dictionary<TopicPartition, long> present = await OffsetsOfAsync(positions);
+        if (present.Keys.All(each => each.Topic != name))
+            throw PageRequest.Mistake("topic", $"Group '{group}' has no offsets for topic '{name}'.", 404);
+        TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, name, "topic");
+        return TopicActions
+            .PartitionsOf(topic, "topic", numbers)
+            .ToDictionary(static each => each, each => present.GetValueOrDefault(each, NoOffset));
     }
 
     private static async Task<List<CommittedOffset>> FindOffsetsAsync(

@@ -35,13 +35,24 @@ internal static class TopicActions
                 IsWide = true,
                 Errors = [ErrorCode.InvalidTopicException, ErrorCode.TopicAlreadyExists, ErrorCode.TopicAuthorizationFailed],
             },
-            new("partitions", "Partitions") { Placeholder = "default", Errors = [ErrorCode.InvalidPartitions] },
-            new("replicas", "Replication factor") { Placeholder = "default", Errors = [ErrorCode.InvalidReplicationFactor] },
+            new("partitions", "Partitions")
+            {
+                Placeholder = "default",
+                Errors = [ErrorCode.InvalidPartitions],
+                Phrases = ["partitions, and it allows", "partitions per request"],
+            },
+            new("replicas", "Replication factor")
+            {
+                Placeholder = "default",
+                Errors = [ErrorCode.InvalidReplicationFactor],
+                Phrases = ["the replication factor is"],
+            },
             new("settings", "Configs")
             {
                 IsWide = true,
                 Placeholder = "cleanup.policy=compact,delete, retention.ms=3d",
                 Errors = [ErrorCode.InvalidConfig],
+                Phrases = [", and the policy '", "retention.bytes times"],
             }
         )
         {
@@ -114,9 +125,20 @@ internal static class TopicActions
     /// <summary>Returns the partition that a form names; null if it names none.</summary>
     /// <exception cref="PageException">The topic has no such partition.</exception>
     public static int? PartitionOf(FormRequest form, TopicMetadata topic) =>
-        form.Number("partition") is var number && number >= topic.Partitions.Count
-            ? throw PageRequest.Mistake("partition", $"The topic has no partition {number}: its last one is {topic.Partitions.Count - 1}.")
-            : number;
+        form.Number("partition") is { } number ? PartitionsOf(topic, "partition", [number])[0].Partition : null;
+
+    /// <summary>Returns the partitions of a topic that a field has named.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="field">The field.</param>
+    /// <param name="numbers">The numbers; null for all.</param>
+    /// <exception cref="PageException">The topic has no such partition.</exception>
+    public static List<TopicPartition> PartitionsOf(TopicMetadata topic, string field, int[]? numbers)
+    {
+        int last = topic.Partitions.Count - 1;
+        if (numbers?.Max() is { } highest && highest > last)
+            throw PageRequest.Mistake(field, $"The topic has no partition {highest}: its last one is {last}.");
+        return [.. (numbers?.Distinct() ?? Enumerable.Range(0, last + 1)).Select(number => new TopicPartition(topic.Name, number))];
+    }
 
     private static async Task<Outcome> CreateAsync(FormRequest form)
     {
@@ -172,11 +194,8 @@ internal static class TopicActions
         OffsetArgument position = form.Parse("before", text => OffsetArgument.Parse(Before, text, cluster.Time));
         form.Confirmed("topic");
         TopicMetadata topic = await form.FindTopicAsync();
-        int? only = PartitionOf(form, topic);
-        List<TopicPartition> partitions =
-        [
-            .. from each in topic.Partitions where only is null || each.Number == only select new TopicPartition(topic.Name, each.Number),
-        ];
+        List<TopicPartition> partitions = PartitionsOf(topic, "partition", form.Number("partition") is { } only ? [only] : null);
+        position = await position.OrMillisecondsAsync(cluster, partitions);
         ThrowIfFailed(await TopicTrim.FindInvalidAsync(cluster, partitions, position), "Nothing was deleted");
         Dictionary<TopicPartition, long> before = await TopicTrim.ResolveAsync(cluster, partitions, position),
             starts = await LogOffsets.ListAsync(cluster, partitions, OffsetSpec.Earliest);

@@ -24,7 +24,7 @@ function repeat(secondsOf, step) {
   const showAge = () => {
     const age = Math.round((Date.now() - readAt) / 1000), isLate = secondsOf() > 0 && age > 2 * secondsOf() + retrySeconds
     stale.hidden = !(cause || isLate)
-    if (!stale.hidden) stale.textContent = `This page is ${age < 120 ? `${age} s` : `${Math.floor(age / 60)} min`} old. ${cause || 'It is being read again.'}`
+    if (!stale.hidden) stale.textContent = `This page is ${age < 120 ? `${age} s` : `${Math.floor(age / 60)} min`} old. ${cause.replace(/^./, first => first.toUpperCase()) || 'It is being read again.'}`
   }
   const turn = async () => {
     clearTimeout(timer)

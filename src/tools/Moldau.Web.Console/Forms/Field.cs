@@ -59,6 +59,9 @@ internal sealed record Field(string Name, string Label, FieldKind Kind = FieldKi
     /// <summary>Gets the errors of the cluster that are shown beside it.</summary>
     public IReadOnlyList<ErrorCode> Errors { get; init; } = [];
 
+    /// <summary>Gets the parts of the cluster's messages that are about this field. They decide where one error has several causes.</summary>
+    public IReadOnlyList<string> Phrases { get; init; } = [];
+
     /// <summary>Returns a field that names what the form changes.</summary>
     public static Field Subject(string name, string label = "") => new(name, label, FieldKind.Subject);
 

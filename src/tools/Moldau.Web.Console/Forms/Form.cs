@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Moldau.Protocol;
+using Moldau.Client;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Forms;
@@ -44,7 +44,11 @@ internal sealed record Form(string Path, string Title, string Button, Func<FormR
     public Field? Find(string? name) => Array.Find(Fields, each => each.Name == name);
 
     /// <summary>Returns the name of the field that has caused an error of the cluster; null if none has.</summary>
-    public string? CauseOf(ErrorCode error) => Array.Find(Fields, each => each.Errors.Contains(error))?.Name;
+    public string? CauseOf(KafkaException error)
+    {
+        Field? named = Array.Find(Fields, each => each.Phrases.Any(phrase => error.Message.Contains(phrase, StringComparison.Ordinal)));
+        return (named ?? Array.Find(Fields, each => each.Errors.Contains(error.Code)))?.Name;
+    }
 }
 
 /// <summary>Represents the second button of a form.</summary>

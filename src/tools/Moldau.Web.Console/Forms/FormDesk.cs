@@ -44,7 +44,7 @@ internal sealed class FormDesk(LoginDesk? logins, ConnectApi? connect, FailureDe
         }
         catch (Exception e) when (!reply.HasBegun && failures.Explain(e) is { } failure)
         {
-            string? field = failure.Field ?? (e is KafkaException { Code: var code } ? form.CauseOf(code) : null);
+            string? field = failure.Field ?? (e is KafkaException refusal ? form.CauseOf(refusal) : null);
             // The cluster may have made a change whose answer has not arrived.
             bool isUncertain = failure.Status >= 500;
             html.Mistake = new Mistake(

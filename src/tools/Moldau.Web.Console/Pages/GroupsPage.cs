@@ -7,7 +7,7 @@ internal static class GroupsPage
 {
     /// <summary>The explanation of a time that is missing or incomplete.</summary>
     public const string WhyUnknown =
-        "Unknown, or at least: the oldest unread record of a partition was not read. It needs the permission to read the topic "
+        "Unknown, or at least: the oldest uncommitted record of a partition was not read. It needs the permission to read the topic "
         + "and an answer within two seconds. The page of the group shows each partition.";
 
     /// <summary>The explanation of a lag with an upper bound.</summary>
@@ -52,7 +52,7 @@ internal static class GroupsPage
                 : "There are no such groups that you may see.";
         list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty, groups.IsPartial);
         if (groups.Count > 0)
-            html.Write($"<p class=\"hint\">Consumer lag is shown in records, and as the age of the oldest unread record.</p>");
+            html.Write($"<p class=\"hint\">Consumer lag is shown in records, and as the age of the oldest uncommitted record.</p>");
         groups.WriteWhyUnknown(html);
         PageFrame.End(html);
     }

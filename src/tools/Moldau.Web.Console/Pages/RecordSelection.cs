@@ -183,19 +183,28 @@ internal sealed class RecordSelection(PageRequest page)
     /// <summary>Writes how the start and the conditions were understood.</summary>
     public void WriteUnderstood(Html html)
     {
+        string bound = page["order"] == "oldest" ? "from" : "up to";
         string?[] parts =
         [
-            Start?.Time is { } time ? $"from the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC" : null,
-            Start?.Offset is { } offset ? $"from offset {offset}" : null,
+            Start?.Time is { } time ? $"{bound} the time {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC" : null,
+            Start?.Offset is { } offset ? $"{bound} offset {offset}" : null,
             Filter.Fields.TakesAll ? null : $"where {Filter.Fields.Understood}",
         ];
         if (string.Join(", ", parts.OfType<string>()) is { Length: > 0 } understood)
             html.Write($"<p class=\"hint understood\">Records {understood}.</p>");
     }
 
-    /// <summary>Writes which fields the records have lacked, or have had in another type than their conditions.</summary>
+    /// <summary>Writes why records may be missed: a text has a character that cannot be seen, or a field is absent or of another type.</summary>
     public void WriteHints(Html html)
     {
+        foreach (string text in (string[])[page.Exact("q"), page.Exact("key")])
+        {
+            if (Names.Shown(text) is var shown && shown != text)
+                html.Write(
+                    $"<p class=\"warning\">The search is for '{shown}': records must have its blanks and invisible characters too.</p>"
+                );
+        }
+
         foreach (string hint in Filter.Fields.Hints())
             html.Write($"<p class=\"warning\">{hint}</p>");
     }

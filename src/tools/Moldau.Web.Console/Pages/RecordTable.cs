@@ -121,6 +121,8 @@ internal static class RecordTable
         html.Write($"<td class=\"{column}\">");
         if (text.IsNull)
             html.Write($"<i class=\"empty\">{missing}</i>");
+        else if (text.Bytes == 0)
+            html.Write($"<i class=\"empty\">empty</i>");
         else if (text.IsJson)
             JsonMarkup.Write(html, text.Text);
         else

@@ -169,7 +169,7 @@ internal static class RecordsPage
     {
         html.Write($"<form action=\"records\" class=\"search\">");
         RecordSelection.WriteFields(html, page);
-        RecordSelection.WriteField(html, page, "from", "Start at", "offset, time or -1h");
+        RecordSelection.WriteField(html, page, "from", "Start at", "-1h, time or offset");
         html.Write(
             $"""
             <label>Order <select name="order"><option value="">newest first</option>

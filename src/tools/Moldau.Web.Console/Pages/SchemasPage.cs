@@ -36,7 +36,9 @@ internal static class SchemasPage
             table,
             count,
             "subject",
-            "There are no schemas that you may see. Serializers register them with a registry: 'moldau start --registry 8081'."
+            page.Schemas.CanChange
+                ? "There are no schemas that you may see."
+                : "There are no schemas that you may see. Serializers register them with a registry: 'moldau start --registry 8081'."
         );
         PageFrame.End(html);
     }

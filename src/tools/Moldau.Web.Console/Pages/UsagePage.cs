@@ -16,7 +16,9 @@ internal static class UsagePage
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         IClusterAccess cluster = page.Cluster;
-        int days = Math.Clamp(page.Number("days") ?? ClusterUsage.UsualIdleTime.Days, 1, IdleDaysMax);
+        int days = page.Number("days") ?? ClusterUsage.UsualIdleTime.Days;
+        if (days is < 1 or > IdleDaysMax)
+            throw PageRequest.Mistake("days", $"Enter 1 to {IdleDaysMax} days.");
         TimeSpan idle = TimeSpan.FromDays(days);
         bool onlyUnused = page["unused"].Length > 0;
         ClusterUsage usage = await ClusterUsage.ReadAsync(cluster, await cluster.Admin.Topics.ListAsync(cluster.Cancellation), BrokerWait);
@@ -25,14 +27,7 @@ internal static class UsagePage
         UsedTopic[] topics = onlyUnused ? Array.FindAll(all, each => usage.IsUnused(each, idle)) : all;
         var list = new NamedList(page, PageSize);
         PageFrame.Begin(html, "Usage", "usage");
-        html.Write(
-            $"""
-            <form action="usage"><label>Team or prefix <input name="team" value="{page["team"]}" size="20"></label>
-            <label>Unused after days <input name="days" value="{days}" inputmode="numeric" size="4"></label>
-            <label>Topics <select name="unused"><option value="">all</option>
-            <option value="1"{new Flag("selected", onlyUnused)}>unused</option></select></label><button>Show</button></form>
-            """
-        );
+        WriteForm(html, page);
         html.Write($"<h2>Teams and prefixes</h2>");
         TableOf(usage, groups, idle).Write(html, "There are no such topics that you may see.", 0, PageSize);
         if (groups.Count > PageSize)
@@ -42,6 +37,20 @@ internal static class UsagePage
         foreach (string hint in usage.Gaps.Append(UsageText.Undecided(usage, all, idle)).OfType<string>())
             html.Write($"<p class=\"hint\">{hint}</p>");
         PageFrame.End(html);
+    }
+
+    /// <summary>Writes the filter as it was typed.</summary>
+    public static void WriteForm(Html html, PageRequest page)
+    {
+        string days = page["days"] is { Length: > 0 } typed ? typed : $"{ClusterUsage.UsualIdleTime.Days}";
+        html.Write(
+            $"""
+            <form action="usage"><label>Team or prefix <input name="team" value="{page["team"]}" size="20"></label>
+            <label>Unused after days <input name="days" value="{days}" inputmode="numeric" size="4">{html.MistakeIn("days")}</label>
+            <label>Topics <select name="unused"><option value="">all</option>
+            <option value="1"{new Flag("selected", page["unused"].Length > 0)}>unused</option></select></label><button>Show</button></form>
+            """
+        );
     }
 
     private static Table TableOf(ClusterUsage usage, IReadOnlyList<UsageGroup> groups, TimeSpan idle)

@@ -120,6 +120,7 @@ internal static class UsersPage
     {
         var table = new Table(
             new("User", "user"),
+            new("Permission", "permission"),
             new("Operation", "operation"),
             new("Resource", "resource"),
             new("Host", "host"),
@@ -129,7 +130,8 @@ internal static class UsersPage
         {
             table.Add(
                 Cell.Of(entry.Principal),
-                Cell.Of($"{(entry.Permission == AclPermission.Deny ? "not " : "")}{AclText.Of(entry.Operation)}"),
+                entry.Permission == AclPermission.Deny ? new Cell("deny") { Tone = Tone.Warning } : Cell.Of("allow"),
+                Cell.Of(AclText.Of(entry.Operation)),
                 Cell.Of(AclText.ResourceOf(entry)),
                 Cell.Of(entry.Host),
                 new Cell("")
