@@ -65,7 +65,7 @@ internal sealed class LogObstacles(CleanerOptions cleaner, long retentionInterva
     {
         long? waitMs =
             config is { Delete: true, RetentionMs: >= 0 } ? config.RetentionMs
-            : config is { Compact: true, MinCompactionLagMs: > 0 } ? config.MinCompactionLagMs
+            : config is { Compact: true, MinCompactionLagMs: > 0, HasCompactionDeadline: false } ? config.MinCompactionLagMs
             : null;
         int at = waitMs is { } ms ? Array.FindIndex(segments, each => each.LargestTimestampMs > nowMs + Math.Max(AheadMs, ms / 4)) : -1;
         return at < 0

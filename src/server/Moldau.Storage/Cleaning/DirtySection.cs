@@ -72,5 +72,10 @@ internal readonly record struct DirtySection(
     }
 
     private static long FirstTooYoung(LogState log, LogSegment[] closed, long notAfterMs) =>
-        Array.Find(closed, segment => SegmentAge.LargestTimestampMs(log, segment) > notAfterMs)?.BaseOffset ?? long.MaxValue;
+        Array.Find(closed, segment => IsTooYoung(log, segment, notAfterMs))?.BaseOffset ?? long.MaxValue;
+
+    // A timestamp in the future must not postpone a deadline. The records have had their minimum lag if the file is that old.
+    private static bool IsTooYoung(LogState log, LogSegment segment, long notAfterMs) =>
+        SegmentAge.LargestTimestampMs(log, segment) > notAfterMs
+        && (!log.Config.HasCompactionDeadline || SegmentAge.WrittenMs(log, segment) > notAfterMs);
 }

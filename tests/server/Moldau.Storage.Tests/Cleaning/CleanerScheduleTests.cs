@@ -162,6 +162,20 @@ public sealed class CleanerScheduleTests
     }
 
     [Fact]
+    public async Task With_both_lags_a_timestamp_in_the_future_waits_only_for_the_minimum_since_its_write()
+    {
+        var dated = new SimulatedDisk(1, new FakeTimeProvider(TestStore.Epoch));
+        CompactedLog log = await CompactedLog.New(dated, WithDeadline with { MinCleanableDirtyRatio = 0, MinCompactionLagMs = 5000 });
+        log.Append(TestBatch.Keyed(log.NowMs + 3_000_000, ("a", "1"), ("a", null)));
+        log.Roll();
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(4999));
+        Assert.Equal(0, await log.Store.Clean());
+        log.Store.Time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, await log.Store.Clean());
+        Assert.Equal(["1:a="], log.Contents());
+    }
+
+    [Fact]
     public async Task A_record_with_an_old_timestamp_is_compacted_after_a_tenth_of_max_compaction_lag_ms()
     {
         CompactedLog log = await CompactedLog.New(disk, WithDeadline);
