@@ -425,7 +425,7 @@ public sealed class PartitionLog
     /// <summary>Removes everything. The log continues at an offset. Blocks and returns errors as <see cref="TruncateTo"/> does.</summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
     public ErrorCode TruncateFullyAndStartAt(Offset offset, int leaderEpoch = int.MaxValue) =>
-        GuardedTruncation.Run(this, Offset.Zero, leaderEpoch, LogTruncation.TruncateFully, offset);
+        GuardedTruncation.StartOver(this, offset, leaderEpoch);
 
     /// <summary>Removes segments that are due for retention. Returns their number.</summary>
     public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Expire(now, IsFollower));

@@ -10,7 +10,7 @@ namespace Moldau.Storage.Tests;
 /// <summary>
 /// Runs all work on the caller's stack, so that a step is complete when it returns. Time passes only when the test advances it.
 /// </summary>
-internal sealed class InlineScheduler(FakeTimeProvider time, ulong seed = 1) : IScheduler
+internal sealed class InlineScheduler(FakeTimeProvider time, ulong seed = 1, bool pauses = false) : IScheduler
 {
     private ulong random = seed;
 
@@ -38,6 +38,13 @@ internal sealed class InlineScheduler(FakeTimeProvider time, ulong seed = 1) : I
         {
             return Task.FromException(failure);
         }
+    }
+
+    // Only for tests with a second thread.
+    public void Pause(TimeSpan delay)
+    {
+        if (pauses)
+            Thread.Sleep(delay);
     }
 
     public Task Delay(TimeSpan delay, CancellationToken cancellation = default) => Task.Delay(delay, time, cancellation);
@@ -83,7 +90,8 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
         ulong seed = 1,
         ILogListener? listener = null,
         string? journalDirectory = null,
-        string? givenUpJournal = null
+        string? givenUpJournal = null,
+        bool pauses = false
     )
     {
         var time = new FakeTimeProvider(now ?? Epoch);
@@ -99,7 +107,7 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
             JournalDirectory = journalDirectory,
             IsJournalGivenUp = code => code == givenUpJournal,
         };
-        LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed), NullLogger.Instance);
+        LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed, pauses), NullLogger.Instance);
         return new TestStore(logs, time, listener);
     }
 

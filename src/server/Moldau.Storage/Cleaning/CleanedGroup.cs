@@ -112,7 +112,7 @@ internal sealed class CleanedGroup(LogState log, long firstOffset, SegmentCapaci
     // Files of an abandoned cleaning are replaced.
     private static LogSegment Create(LogState log, long baseOffset, long nowMs)
     {
-        var segment = new LogSegment(log.Directory.Handles, log.Folder, baseOffset, nowMs, SegmentNames.Cleaned);
+        var segment = new LogSegment(log.Directory.Handles, log.Location, baseOffset, nowMs, SegmentNames.Cleaned);
         RemoveFiles(log, segment);
         segment.Create();
         return segment;

@@ -67,19 +67,10 @@ internal static class LogRemoval
 
     private static void CloseAndRename(LogState log, string folder)
     {
-        lock (log.Gate)
-            log.Closed = true;
-        // Without the lock, because there may be many. Nothing changes the segments of a closed log.
+        log.Close();
         foreach (LogSegment segment in log.Segments)
-        {
-            segment.Log.Retire();
             segment.Transactions.Abandon();
-        }
-
         lock (log.Gate)
-        {
-            log.Files.Rename(log.Folder, folder);
-            log.Folder = folder;
-        }
+            log.RenameFolder(folder);
     }
 }

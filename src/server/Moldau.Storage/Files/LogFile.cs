@@ -10,10 +10,10 @@ namespace Moldau.Storage.Files;
 /// Represents the log file of a segment. It is opened at its first use and stays open while the <see cref="FileHandleCache"/> keeps it.
 /// Thread-safe.
 /// </summary>
-internal sealed class LogFile(FileHandleCache cache, string path)
+internal sealed class LogFile(FileHandleCache cache, LogFolder folder, string name)
 {
     private readonly Lock gate = new();
-    private string path = path;
+    private string name = name;
     private OpenFile? open;
     private bool retired;
 
@@ -47,15 +47,18 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     /// <summary>Gets or sets the end of the last append; 0 if the file is not being appended to.</summary>
     public int AppendedEnd { get; set; }
 
-    /// <summary>Gets the current path.</summary>
-    public string Path
+    /// <summary>Gets the current name.</summary>
+    public string Name
     {
         get
         {
             lock (gate)
-                return path;
+                return name;
         }
     }
+
+    /// <summary>Gets the current path.</summary>
+    public string Path => folder.PathOf(Name);
 
     /// <summary>Returns whether a failed write-back may have gone unnoticed for the unflushed bytes from a position on.</summary>
     public bool MayHaveLost(int position) => position < unwatchedEnd;
@@ -77,7 +80,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         lock (gate)
         {
             Invariant.That(open is null && !retired);
-            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(path, FileOpen.CreateEmpty));
+            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(Path, FileOpen.CreateEmpty));
         }
 
         cache.Admit(opened);
@@ -97,8 +100,8 @@ internal sealed class LogFile(FileHandleCache cache, string path)
             }
 
             if (retired)
-                throw new FileNotFoundException("the segment has been deleted", path);
-            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(path, FileOpen.ReadWrite));
+                throw new FileNotFoundException("the segment has been deleted", Path);
+            open = opened = new OpenFile(gate, this, cache, cache.Files.Open(Path, FileOpen.ReadWrite));
             opened.Hold();
         }
 
@@ -174,20 +177,13 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         }
     }
 
-    /// <summary>Sets the path after the folder was renamed. References stay valid.</summary>
-    public void Relocate(string to)
-    {
-        lock (gate)
-            path = to;
-    }
-
-    /// <summary>Renames the file. References stay valid.</summary>
+    /// <summary>Gives the file another name. References stay valid.</summary>
     public void Rename(string to)
     {
         lock (gate)
         {
-            cache.Files.Rename(path, to);
-            path = to;
+            cache.Files.Rename(Path, folder.PathOf(to));
+            name = to;
         }
     }
 

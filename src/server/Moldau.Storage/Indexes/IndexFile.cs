@@ -10,11 +10,10 @@ namespace Moldau.Storage.Indexes;
 /// <see cref="IndexPageCache"/> cannot answer. Changed under the lock of the log. Read without it, through an immutable view of the entries
 /// in the file and in memory.
 /// </summary>
-internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string path, int entryBytes)
+internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, LogFolder folder, string name, int entryBytes)
 {
     private readonly int number = cache.NextFile();
     private readonly int entryBytes = entryBytes;
-    private string path = path;
     private volatile View view = View.Unknown;
 
     /// <summary>Gets the number of entries. The file size is read once.</summary>
@@ -23,7 +22,9 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     /// <summary>Gets whether entries are missing in the file.</summary>
     public bool HasPending => view.Pending > 0 || !view.Exists;
 
-    public string Path => path;
+    public string Name { get; private set; } = name;
+
+    public string Path => folder.PathOf(Name);
 
     /// <summary>Gets the current view.</summary>
     public View Current
@@ -33,8 +34,8 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
             View now = view;
             if (now != View.Unknown)
                 return now;
-            bool exists = files.FileExists(path);
-            now = new View(exists ? checked((int)(files.FileLength(path) / entryBytes)) : 0, exists, generation: 0);
+            bool exists = files.FileExists(Path);
+            now = new View(exists ? checked((int)(files.FileLength(Path) / entryBytes)) : 0, exists, generation: 0);
             // A reader must not replace the view of an append that came first.
             Interlocked.CompareExchange(ref view, now, View.Unknown);
             return view;
@@ -51,14 +52,14 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     public void MarkAbsent() => view = View.Absent;
 
     /// <summary>Gets whether the file exists and contains complete entries only.</summary>
-    public bool IsConsistent => files.FileExists(path) && files.FileLength(path) % entryBytes == 0;
+    public bool IsConsistent => files.FileExists(Path) && files.FileLength(Path) % entryBytes == 0;
 
     /// <summary>Removes the part of an entry with which a crash or damage has left the file. Before the index is in use.</summary>
     public void DropPartialEntry()
     {
         if (!Current.Exists || IsConsistent)
             return;
-        using IFile file = files.Open(path, FileOpen.ReadWrite);
+        using IFile file = files.Open(Path, FileOpen.ReadWrite);
         file.SetLength(file.Length / entryBytes * entryBytes);
     }
 
@@ -93,7 +94,7 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
         View now = Current;
         if (now.Pending == 0 && now.Exists)
             return;
-        using (IFile file = files.Open(path, FileOpen.OpenOrCreate))
+        using (IFile file = files.Open(Path, FileOpen.OpenOrCreate))
         {
             long end = (long)now.InFile * entryBytes;
             if (file.Length > end)
@@ -106,7 +107,7 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     }
 
     /// <summary>Flushes the file. Blocking.</summary>
-    public void Flush() => files.FlushIfPresent(path);
+    public void Flush() => files.FlushIfPresent(Path);
 
     /// <summary>Removes all but the first entries, also from the file. Returns whether the file has changed.</summary>
     public bool Truncate(int count)
@@ -119,7 +120,7 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
             return false;
         }
 
-        using (IFile file = files.Open(path, FileOpen.OpenOrCreate))
+        using (IFile file = files.Open(Path, FileOpen.OpenOrCreate))
             file.SetLength((long)count * entryBytes);
         view = new View(count, exists: true, now.Generation + 1);
         return true;
@@ -130,19 +131,16 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     {
         Invariant.That(!by.HasPending);
         View before = Current;
-        files.Rename(by.path, path);
+        files.Rename(by.Path, Path);
         view = new View(by.Count, exists: true, before.Generation + 1);
     }
 
-    /// <summary>Updates the path after the folder was renamed.</summary>
-    public void Relocate(string to) => path = to;
-
-    /// <summary>Renames the file if it exists.</summary>
+    /// <summary>Gives the file another name, also if it does not exist yet.</summary>
     public void Rename(string to)
     {
-        if (files.FileExists(path))
-            files.Rename(path, to);
-        path = to;
+        if (files.FileExists(Path))
+            files.Rename(Path, folder.PathOf(to));
+        Name = to;
     }
 
     /// <summary>
@@ -152,25 +150,25 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
 
     private ReadOnlySpan<byte> ReadPage(View now, int page, bool mayWait)
     {
-        var name = new IndexPageKey(number, now.Generation, page);
+        var key = new IndexPageKey(number, now.Generation, page);
         int entries = IndexPageCache.PageBytes / entryBytes,
             first = page * entries;
         int bytes = Math.Min(entries, now.InFile - first) * entryBytes;
-        ReadOnlySpan<byte> known = cache.Find(name);
+        ReadOnlySpan<byte> known = cache.Find(key);
         // The last page may have grown since it was cached.
         if (known.Length >= bytes)
             return known;
         byte[] read = new byte[bytes];
-        using (IFile file = files.Open(path, FileOpen.Read))
+        using (IFile file = files.Open(Path, FileOpen.Read))
         {
             int count = mayWait ? file.Read((long)first * entryBytes, read) : file.ReadCached((long)first * entryBytes, read);
             if (count < 0)
                 throw new ColdReadException();
             if (count != bytes)
-                throw new IndexException(path, $"entry {first + (count / entryBytes)} is missing in the file");
+                throw new IndexException(Path, $"entry {first + (count / entryBytes)} is missing in the file");
         }
 
-        cache.Keep(name, read);
+        cache.Keep(key, read);
         return read;
     }
 

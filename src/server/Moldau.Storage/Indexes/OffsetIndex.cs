@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Moldau.Runtime.Files;
+using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Indexes;
 
@@ -10,8 +11,8 @@ internal readonly record struct OffsetPosition(long Offset, int Position);
 /// Represents a segment's <c>.index</c>: entries with an int32 offset relative to the base offset, and an int32 position. Both rise. An
 /// entry has the last offset of the batch at its position.
 /// </summary>
-internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
-    : SortedIndex<OffsetPosition>(new(files, pieces, path, EntryBytes))
+internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, LogFolder folder, string name, long baseOffset)
+    : SortedIndex<OffsetPosition>(new(files, pieces, folder, name, EntryBytes))
 {
     public const int EntryBytes = 8;
 

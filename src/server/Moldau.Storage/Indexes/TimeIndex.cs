@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Moldau.Runtime.Files;
+using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Indexes;
 
@@ -10,8 +11,8 @@ internal readonly record struct TimestampOffset(long TimestampMs, long Offset);
 /// Represents a segment's <c>.timeindex</c>: entries with an int64 timestamp and an int32 offset relative to the base offset. No record up
 /// to the offset has a larger timestamp. Timestamps rise strictly, and offsets do not fall.
 /// </summary>
-internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
-    : SortedIndex<TimestampOffset>(new(files, pieces, path, EntryBytes))
+internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, LogFolder folder, string name, long baseOffset)
+    : SortedIndex<TimestampOffset>(new(files, pieces, folder, name, EntryBytes))
 {
     public const int EntryBytes = 12;
 

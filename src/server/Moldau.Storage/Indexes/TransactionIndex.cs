@@ -38,21 +38,22 @@ public readonly record struct AbortedTransaction(ProducerId ProducerId, long Fir
 /// passes an entry that is not durable, and recovery rebuilds those above it. Changed under the lock of the log, read and flushed without
 /// it.
 /// </summary>
-internal sealed class TransactionIndex(IFileSystem files, string path)
+internal sealed class TransactionIndex(IFileSystem files, LogFolder folder, string name)
 {
     public const int EntryBytes = 34;
 
     private const int EntriesPerRead = 1024;
 
     private readonly Lock fileGate = new();
-    private string path = path;
     private volatile Content? content;
     private int entriesInFile;
     private bool hasRest;
     private bool isAbandoned;
     private volatile bool isDirty;
 
-    public string Path => path;
+    public string Name { get; private set; } = name;
+
+    public string Path => folder.PathOf(Name);
 
     /// <summary>Gets whether there are unflushed changes.</summary>
     public bool Dirty => isDirty;
@@ -140,7 +141,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         {
             if (hasRest || keep < entriesInFile)
             {
-                using IFile file = files.Open(path, FileOpen.ReadWrite);
+                using IFile file = files.Open(Path, FileOpen.ReadWrite);
                 file.SetLength((long)keep * EntryBytes);
             }
 
@@ -155,14 +156,14 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
     /// <summary>Replaces the file. Its content is flushed, but not its name. Blocking.</summary>
     public void Replace(AbortedTransaction[] all)
     {
-        string temporary = path + SegmentNames.Temporary;
+        string temporary = Path + SegmentNames.Temporary;
         using (IFile file = files.Open(temporary, FileOpen.CreateEmpty))
         {
             file.Write(0, Encode(all));
             file.Flush();
         }
 
-        files.Rename(temporary, path);
+        files.Rename(temporary, Path);
         NameUnflushed = true;
         content = new Content(all, all.Length);
         entriesInFile = all.Length;
@@ -176,7 +177,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         int written;
         lock (fileGate)
             (before, written) = (content, entriesInFile);
-        byte[]? bytes = Integrity.FileHealing.ReadStored(files, path, Limits.AbortedTransactionsPerSegmentMax * EntryBytes);
+        byte[]? bytes = Integrity.FileHealing.ReadStored(files, Path, Limits.AbortedTransactionsPerSegmentMax * EntryBytes);
         return before is null || bytes.AsSpan().StartsWith(Encode(before.Entries.AsSpan(0, written)));
     }
 
@@ -189,7 +190,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         try
         {
             Persist();
-            files.FlushIfPresent(path);
+            files.FlushIfPresent(Path);
         }
         catch (IOException)
         {
@@ -205,18 +206,15 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
             isAbandoned = true;
     }
 
-    /// <summary>Updates the path after the folder was renamed.</summary>
-    public void Relocate(string to) => path = to;
-
-    /// <summary>Renames the file if it exists.</summary>
+    /// <summary>Gives the file another name, also if it does not exist yet.</summary>
     public void Rename(string to)
     {
         // A flush meanwhile would create the file again, under its old name.
         lock (fileGate)
         {
-            if (files.FileExists(path))
-                files.Rename(path, to);
-            path = to;
+            if (files.FileExists(Path))
+                files.Rename(Path, folder.PathOf(to));
+            Name = to;
         }
     }
 
@@ -227,7 +225,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
             ArraySegment<AbortedTransaction> all = Entries;
             if (isAbandoned || entriesInFile == all.Count)
                 return;
-            using IFile file = files.Open(path, FileOpen.OpenOrCreate);
+            using IFile file = files.Open(Path, FileOpen.OpenOrCreate);
             if (entriesInFile == 0)
                 NameUnflushed = true;
             file.Write((long)entriesInFile * EntryBytes, Encode(all.AsSpan(entriesInFile)));
@@ -261,12 +259,12 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
 
     private Content Load()
     {
-        if (!files.FileExists(path))
+        if (!files.FileExists(Path))
             return new Content([], 0);
-        using IFile file = files.Open(path, FileOpen.Read);
+        using IFile file = files.Open(Path, FileOpen.Read);
         long count = file.Length / EntryBytes;
         if (count > Limits.AbortedTransactionsPerSegmentMax)
-            throw new IndexException(path, $"{count} entries, more than a segment can have");
+            throw new IndexException(Path, $"{count} entries, more than a segment can have");
         var loaded = new AbortedTransaction[count];
         byte[] window = new byte[Math.Min(loaded.Length, EntriesPerRead) * EntryBytes];
         int valid = 0;
@@ -281,7 +279,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
                 continue;
             bool isNext = AbortedTransaction.TryRead(entry, out AbortedTransaction next) && valid == i;
             if (!isNext || (valid > 0 && next.LastOffset <= loaded[valid - 1].LastOffset))
-                throw new IndexException(path, $"entry {i} is not an aborted transaction");
+                throw new IndexException(Path, $"entry {i} is not an aborted transaction");
             loaded[valid++] = next;
         }
 
@@ -293,7 +291,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
     private void Fill(IFile file, long position, Span<byte> window)
     {
         if (file.ReadFully(position, window) is var read && read < window.Length)
-            throw new IndexException(path, $"the file ends at byte {position + read}");
+            throw new IndexException(Path, $"the file ends at byte {position + read}");
     }
 
     // Replaced as a whole. Appends use the rest of the array, which earlier readers do not see.

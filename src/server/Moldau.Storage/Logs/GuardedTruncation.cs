@@ -1,4 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Storage.Producers;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Storage.Logs;
 
@@ -15,7 +17,21 @@ internal static class GuardedTruncation
         if (state.Config.IsTiered && offset < state.Segments[0].BaseOffset)
             return log.TruncateFullyAndStartAt((Offset)Math.Min(offset, state.LogStartOffset), leaderEpoch);
         long end = log.Locked(_ => LogTruncation.EndBefore(state, offset), beforehand: () => LogReader.Prepare(state, offset));
-        return Run(log, end, leaderEpoch, LogTruncation.TruncateTo, end);
+        ProducerStateTable? producers = null;
+        // Without the lock, because it may read a whole segment, or a whole log that has no snapshots.
+        if (leaderEpoch >= state.Fence)
+            log.ChangeFiles(() => producers = LogTruncation.ProducersAt(state, end, state.Directory.NowMs));
+        return Run(log, end, leaderEpoch, (cut, to, now) => LogTruncation.TruncateTo(cut, to, now, producers), end);
+    }
+
+    /// <summary>See <see cref="PartitionLog.TruncateFullyAndStartAt"/>.</summary>
+    public static ErrorCode StartOver(PartitionLog log, long offset, int leaderEpoch)
+    {
+        using HeldLog unswapped = log.HoldSegments();
+        LogState state = unswapped.State;
+        // No step of the truncation ends below the log start. Retention has yet to remove the segments there.
+        log.RemoveFirst(_ => LogState.Floor(state.Segments, Math.Min(offset, state.LogStartOffset)));
+        return Run(log, 0, leaderEpoch, LogTruncation.TruncateFully, offset);
     }
 
     /// <summary>Removes everything from an offset on.</summary>
@@ -84,7 +100,15 @@ internal static class GuardedTruncation
     // Each step is a truncation of its own, so that the log is whole whenever the lock is free, and a later epoch can begin there.
     private static void Shorten(PartitionLog log, LogState state, long offset, int leaderEpoch)
     {
-        while (log.Locked(_ => leaderEpoch >= state.Fence ? LogTruncation.NextStep(state, offset) : null) is { } step)
+        List<long> steps = leaderEpoch >= state.Fence ? LogTruncation.StepsTo(state, offset) : [];
+        // A step reads no batches, since it ends at a producer snapshot. Those that are missing are made in one pass, without the lock.
+        foreach (long step in Enumerable.Reverse(steps))
+        {
+            if (!log.Locked(_ => state.Recovery.HasSnapshot(step)))
+                log.ChangeFiles(() => BoundarySnapshots.Read(state, step));
+        }
+
+        foreach (long step in steps.TakeWhile(_ => leaderEpoch >= state.Fence))
         {
             log.ChangeFiles(() => LogReader.Prepare(state, step));
             log.Locked(now =>

@@ -46,10 +46,10 @@ internal static class LogDeletion
         DeleteLater(log, offset, SegmentNames.Snapshot);
     }
 
-    /// <summary>Lets other threads take the lock between two steps of a long removal. Blocking. Called without the lock.</summary>
+    /// <summary>Lets other threads take the lock between two steps of a long operation. Blocking. Called without the lock.</summary>
     public static void PauseBetweenSteps(LogState log)
     {
-        // A flush that waits for the removal must not count against the disk.
+        // A flush that waits for the operation must not count against the disk.
         log.Directory.Io.Progressed();
         // The lock is not fair: this thread would have it again before a waiting one has woken.
         log.Directory.Scheduler.Pause(TimeSpan.FromMilliseconds(1));

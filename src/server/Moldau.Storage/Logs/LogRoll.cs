@@ -60,7 +60,7 @@ internal static class LogRoll
 
     /// <summary>Returns a segment without creating its files.</summary>
     public static LogSegment NewSegment(LogState log, long baseOffset, long nowMs, string suffix = "") =>
-        new(log.Directory.Handles, log.Folder, baseOffset, nowMs, suffix);
+        new(log.Directory.Handles, log.Location, baseOffset, nowMs, suffix);
 
     /// <summary>
     /// Writes a producer snapshot at the current offset, unless there is one. The next flush makes it durable. Called with the lock held.

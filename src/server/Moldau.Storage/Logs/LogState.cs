@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Runtime.Files;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
@@ -24,7 +25,8 @@ internal sealed class LogState
 
     public LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
     {
-        (Directory, Partition, TopicId, Folder, this.config) = (directory, partition, topicId, folder, config);
+        (Directory, Partition, TopicId, this.config) = (directory, partition, topicId, config);
+        Location = new LogFolder(folder);
         (Flush, Recovery, Retention) = (new(this), new(this), new(this));
         (Damage, TransactionChecksums, Manifest) = (new(this), new(this), new(this));
     }
@@ -86,8 +88,11 @@ internal sealed class LogState
     /// <summary>Gets or sets the topic id; zero while it is unknown.</summary>
     public Uuid TopicId { get; set; }
 
-    /// <summary>Gets or sets the folder of the partition.</summary>
-    public string Folder { get; set; }
+    /// <summary>Gets the folder of the partition, as its segments share it.</summary>
+    public LogFolder Location { get; }
+
+    /// <summary>Gets the path of the folder.</summary>
+    public string Folder => Location.Path;
 
     public LogConfig Config
     {
@@ -255,11 +260,17 @@ internal sealed class LogState
     public void Close()
     {
         lock (Gate)
-        {
             Closed = true;
-            foreach (LogSegment segment in segments)
-                segment.Log.Retire();
-        }
+        // Without the lock, because there may be many. Nothing changes the segments of a closed log.
+        foreach (LogSegment segment in segments)
+            segment.Log.Retire();
+    }
+
+    /// <summary>Renames the folder. Called with the lock held.</summary>
+    public void RenameFolder(string path)
+    {
+        Files.Rename(Folder, path);
+        Location.Path = path;
     }
 
     /// <summary>Returns the base offset of the segment after one, or the log end.</summary>

@@ -16,9 +16,7 @@ internal static class LogTruncation
     public static bool LowerFlushed(LogState log, long offset)
     {
         LogSegment segment = log.SegmentAt(offset);
-        // The batch that contains the offset is removed completely.
-        if (segment.Find(offset, out BatchPlace place))
-            offset = Math.Min(offset, place.BaseOffset);
+        offset = BatchStart(segment, offset);
         int position = segment.CutPosition(offset);
         if (offset >= log.Flush.InPlace.Offset && offset >= log.Recovery.HighestPoint)
             return false;
@@ -61,24 +59,40 @@ internal static class LogTruncation
             : offset;
 
     /// <summary>
-    /// Returns the offset of the next step of a truncation that removes many segments; null if the rest takes one step. A step ends at a
-    /// producer snapshot, so that it reads no batches.
+    /// Returns the offsets at which a truncation that removes many segments pauses, the highest first; none if it takes one step. Needs no
+    /// lock but <see cref="LogState.SwapGate"/>.
     /// </summary>
-    public static long? NextStep(LogState log, long offset)
+    public static List<long> StepsTo(LogState log, long offset)
     {
         LogSegment[] segments = log.Segments;
         long lowest = Math.Max(offset, log.LogStartOffset);
-        for (int i = segments.Length - 1 - Limits.SegmentsPerStep; i > 0 && segments[i].BaseOffset > lowest; i--)
+        List<long> steps = [];
+        int last = segments.Length - 1;
+        for (int i = last; i > 0 && segments[i].BaseOffset > lowest; i--)
         {
-            if (segments[i] is { Size: > 0, Damage: [] } && log.Recovery.HasSnapshot(segments[i].BaseOffset))
-                return segments[i].BaseOffset;
+            if (last - i < Limits.SegmentsPerStep || segments[i] is not { Size: > 0, Damage: [] })
+                continue;
+            steps.Add(segments[i].BaseOffset);
+            last = i;
         }
 
-        return null;
+        return steps;
     }
 
-    /// <summary>Removes everything from an offset on.</summary>
-    public static void TruncateTo(LogState log, long offset, long nowMs)
+    /// <summary>
+    /// Returns the producers that a truncation to an offset leaves; null if it removes nothing or everything. It may read many batches, and
+    /// needs no lock but <see cref="LogState.SwapGate"/>.
+    /// </summary>
+    public static ProducerStateTable? ProducersAt(LogState log, long offset, long nowMs)
+    {
+        if (offset < log.Segments[0].BaseOffset || offset >= log.End.Offset)
+            return null;
+        LogReader.Prepare(log, offset);
+        return ProducerReplay.StateAt(log, BatchStart(log.SegmentAt(offset), offset), nowMs);
+    }
+
+    /// <summary>Removes everything from an offset on. The producers are those of <see cref="ProducersAt"/>, if they are known.</summary>
+    public static void TruncateTo(LogState log, long offset, long nowMs, ProducerStateTable? producers = null)
     {
         if (offset >= log.End.Offset)
         {
@@ -94,11 +108,10 @@ internal static class LogTruncation
 
         LogSegment[] segments = log.Segments;
         int keep = LogState.Floor(segments, offset) + 1;
-        // The batch that contains the offset is removed completely.
-        if (segments[keep - 1].Find(offset, out BatchPlace place))
-            offset = Math.Min(offset, place.BaseOffset);
+        offset = BatchStart(segments[keep - 1], offset);
         // Read first, since a missing descriptor must leave the log as it was.
-        ProducerStateTable producers = ProducerReplay.StateAt(log, offset, nowMs);
+        if (producers?.EndOffset != offset)
+            producers = ProducerReplay.StateAt(log, offset, nowMs);
         log.Flush.HasNewNames |= log.Recovery.Snapshots is [.., var latest] && latest > offset;
         LogDeletion.DeleteSnapshotsAbove(log, offset);
         log.Truncations++;
@@ -150,6 +163,10 @@ internal static class LogTruncation
         log.Touched = true;
         log.Verify();
     }
+
+    // The batch that contains the offset is removed completely.
+    private static long BatchStart(LogSegment segment, long offset) =>
+        segment.Find(offset, out BatchPlace place) ? Math.Min(offset, place.BaseOffset) : offset;
 
     // The next flush has to replace their file. Kafka replays no entry, and would take a removed epoch for that of the records that follow.
     private static void RemoveEpochs(LogState log, long from)

@@ -174,7 +174,7 @@ internal static class Adoption
     {
         int after = ~logs.BinarySearch(offset);
         long next = after < logs.Count ? logs[after] : long.MaxValue;
-        var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, 0);
+        var segment = new LogSegment(log.Directory.Handles, log.Location, offset, 0);
         // The entry may be damaged too, or compaction has left none. Before the first log file, no other segment can have the offsets.
         bool wasFirst = after == 0 && logs.Count > 0 && (offset < log.CleanedTo || log.Files.FileLength(segment.Times.File.Path) > 0);
         return (wasFirst ? next > log.LogStartOffset : IsIndexed(segment, Math.Max(offset, log.LogStartOffset), next))

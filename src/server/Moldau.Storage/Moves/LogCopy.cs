@@ -43,6 +43,17 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
     /// <summary>Gets whether the copy has everything that the log has.</summary>
     public bool IsCaughtUp => revision == log.State.Revision && State.End.Offset == log.State.End.Offset;
 
+    /// <summary>Gets whether the copy would have to start again, or lacks more segments than are copied with the lock of the log held.</summary>
+    public bool IsFarBehind
+    {
+        get
+        {
+            LogSegment[] segments = log.State.Segments;
+            long end = State.End.Offset;
+            return segments[0].BaseOffset > end || segments.Length - LogState.Floor(segments, end) > Limits.SegmentsPerStep;
+        }
+    }
+
     /// <summary>Copies the files of <see cref="BehindHole"/>, apart from those that an operator has deleted. Blocking.</summary>
     public void TakeBehindHole()
     {

@@ -2,7 +2,6 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
 
@@ -38,7 +37,7 @@ internal static class LogSwap
                 {
                     if (source.Closed || source != log.State)
                         throw new LogUnavailableException(log.Partition);
-                    if (copy.IsOutdated)
+                    if (copy.IsOutdated || copy.IsFarBehind)
                         return false;
                     // Appends are refused instead of waiting if the other disk hangs.
                     source.WaitsFor = target.Directory;
@@ -55,6 +54,7 @@ internal static class LogSwap
             }
         }
 
+        source.Close();
         lock (target.Directory.CheckpointGate)
             target.Directory.CompletedCopies.Remove(copy);
         RemoveMark(target);
@@ -80,7 +80,7 @@ internal static class LogSwap
             copy.IsComplete = true;
             Rename(store, source, target);
             log.ContinueIn(target);
-            source.Close();
+            source.Closed = true;
         }
 
         return true;
@@ -119,10 +119,7 @@ internal static class LogSwap
         RenameAway(source, left);
         try
         {
-            target.Files.Rename(target.Folder, arrived);
-            target.Folder = arrived;
-            foreach (LogSegment segment in target.Segments)
-                segment.Relocate(arrived);
+            target.RenameFolder(arrived);
             target.Files.FlushDirectory(target.Directory.Path);
         }
         catch (IOException)
@@ -132,10 +129,8 @@ internal static class LogSwap
             throw;
         }
 
-        source.Folder = left;
         // Reads that began before the swap still use these files.
-        foreach (LogSegment segment in source.Segments)
-            segment.Relocate(left);
+        source.Location.Path = left;
         source.Directory.DeleteLater(left, source.Config.FileDeleteDelayMs, isFolder: true);
     }
 

@@ -198,7 +198,7 @@ internal static class IndexRebuild
     {
         LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
         string suffix = $".{log.Directory.Handles.IndexPages.NextFile()}{SegmentNames.Temporary}";
-        var built = new LogSegment(log.Directory.Handles, log.Folder, segment.BaseOffset, segment.CreatedMs, suffix);
+        var built = new LogSegment(log.Directory.Handles, log.Location, segment.BaseOffset, segment.CreatedMs, suffix);
         bool isUsable = false;
         try
         {

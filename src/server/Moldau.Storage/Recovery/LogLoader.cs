@@ -167,7 +167,7 @@ internal static class LogLoader
                 log.Recovery.AddSnapshot(offset, IsFlushed(offset, names, checkpoints));
             if (!suffix.SequenceEqual(SegmentNames.Log))
                 continue;
-            var segment = new LogSegment(log.Directory.Handles, log.Folder, offset, nowMs);
+            var segment = new LogSegment(log.Directory.Handles, log.Location, offset, nowMs);
             long bytes = log.Files.FileLength(segment.Log.Path);
             if (bytes > int.MaxValue)
                 throw new IOException($"{segment.Log.Path}: {bytes} bytes, more than a segment can have");

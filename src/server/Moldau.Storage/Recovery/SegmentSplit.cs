@@ -36,7 +36,7 @@ internal static class SegmentSplit
         Copy(log.Files, segment, position, unfinished);
         log.Files.Rename(unfinished, path);
         log.Files.FlushDirectory(log.Folder);
-        var rest = new LogSegment(log.Directory.Handles, log.Folder, baseOffset, segment.CreatedMs);
+        var rest = new LogSegment(log.Directory.Handles, log.Location, baseOffset, segment.CreatedMs);
         rest.Opened(segment.Size - position, durable: true);
         log.Segments = [.. segments[..next], rest, .. segments[next..]];
         LogMessages.SegmentSplit(log.Directory.Logger, log.Partition, segment.BaseOffset, baseOffset);

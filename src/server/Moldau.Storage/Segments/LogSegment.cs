@@ -12,9 +12,9 @@ namespace Moldau.Storage.Segments;
 /// lock of the log. Searched without it, since <see cref="Size"/> is raised after the bytes are in the file.
 /// </summary>
 /// <remarks><paramref name="firstSuffix"/> is appended to its file names while it is being cleaned.</remarks>
-internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long baseOffset, long createdMs, string firstSuffix = "")
+internal sealed class LogSegment(FileHandleCache cache, LogFolder folder, long baseOffset, long createdMs, string firstSuffix = "")
 {
-    // Created at their first use, with the first folder and suffix: most segments are neither searched nor written. A rename uses them all.
+    // Created at their first use, with the first suffix: most segments are neither searched nor written. A rename uses them all.
     private OffsetIndex? offsets;
     private TimeIndex? times;
     private TransactionIndex? transactions;
@@ -44,7 +44,7 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
     /// </summary>
     public long? RollJitterMs { get; set; }
 
-    public LogFile Log { get; } = new(cache, SegmentNames.PathIn(firstFolder, baseOffset, SegmentNames.Log + firstSuffix));
+    public LogFile Log { get; } = new(cache, folder, SegmentNames.File(baseOffset, SegmentNames.Log + firstSuffix));
 
     /// <summary>Gets the damaged ranges, in order.</summary>
     public DamagedRange[] Damage => Log.Damage;
@@ -71,13 +71,13 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
     public bool HasFullIndexes { get; set; } = true;
 
     public OffsetIndex Offsets =>
-        offsets ?? SetOnce(ref offsets, new(cache.Files, cache.IndexPages, FirstPath(SegmentNames.OffsetIndex), BaseOffset));
+        offsets ?? SetOnce(ref offsets, new(cache.Files, cache.IndexPages, folder, FirstName(SegmentNames.OffsetIndex), BaseOffset));
 
     public TimeIndex Times =>
-        times ?? SetOnce(ref times, new(cache.Files, cache.IndexPages, FirstPath(SegmentNames.TimeIndex), BaseOffset));
+        times ?? SetOnce(ref times, new(cache.Files, cache.IndexPages, folder, FirstName(SegmentNames.TimeIndex), BaseOffset));
 
     public TransactionIndex Transactions =>
-        transactions ?? SetOnce(ref transactions, new(cache.Files, FirstPath(SegmentNames.TransactionIndex)));
+        transactions ?? SetOnce(ref transactions, new(cache.Files, folder, FirstName(SegmentNames.TransactionIndex)));
 
     /// <summary>Gets the aborted transactions without reading a file. Opening a log reads all indexes that have any.</summary>
     public ReadOnlySpan<AbortedTransaction> LoadedTransactions => transactions is { IsLoaded: true } index ? index.Entries.AsSpan() : [];
@@ -357,7 +357,7 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
     private static T SetOnce<T>(ref T? index, T created)
         where T : class => Interlocked.CompareExchange(ref index, created, null) ?? created;
 
-    private string FirstPath(string kind) => SegmentNames.PathIn(firstFolder, BaseOffset, kind + firstSuffix);
+    private string FirstName(string kind) => SegmentNames.File(BaseOffset, kind + firstSuffix);
 
     private void SetLength(int bytes)
     {
@@ -369,33 +369,24 @@ internal sealed class LogSegment(FileHandleCache cache, string firstFolder, long
     public void AddSuffix(string suffix)
     {
         // A lost file needs no removal.
-        string? lost = suffix == SegmentNames.Deleted && !cache.Files.FileExists(Log.Path) ? Log.Path : null;
-        RenameFiles(path => path == lost || path.EndsWith(suffix, StringComparison.Ordinal) ? null : path + suffix);
-    }
-
-    /// <summary>Updates the paths after the folder was renamed.</summary>
-    public void Relocate(string folder)
-    {
-        Log.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.Log));
-        Offsets.File.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.OffsetIndex));
-        Times.File.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.TimeIndex));
-        Transactions.Relocate(SegmentNames.PathIn(folder, BaseOffset, SegmentNames.TransactionIndex));
+        string? lost = suffix == SegmentNames.Deleted && !cache.Files.FileExists(Log.Path) ? Log.Name : null;
+        RenameFiles(name => name == lost || name.EndsWith(suffix, StringComparison.Ordinal) ? null : name + suffix);
     }
 
     /// <summary>Replaces one suffix of the file names by another. Files without the suffix keep their names.</summary>
     public void ReplaceSuffix(string from, string to) =>
-        RenameFiles(path => path.EndsWith(from, StringComparison.Ordinal) ? path[..^from.Length] + to : null);
+        RenameFiles(name => name.EndsWith(from, StringComparison.Ordinal) ? name[..^from.Length] + to : null);
 
-    private void RenameFiles(Func<string, string?> newPathOf)
+    private void RenameFiles(Func<string, string?> newNameOf)
     {
-        if (newPathOf(Log.Path) is { } logPath)
-            Log.Rename(logPath);
-        if (newPathOf(Offsets.File.Path) is { } offsetsPath)
-            Offsets.File.Rename(offsetsPath);
-        if (newPathOf(Times.File.Path) is { } timesPath)
-            Times.File.Rename(timesPath);
-        if (newPathOf(Transactions.Path) is { } transactionsPath)
-            Transactions.Rename(transactionsPath);
+        if (newNameOf(Log.Name) is { } logName)
+            Log.Rename(logName);
+        if (newNameOf(Offsets.File.Name) is { } offsetsName)
+            Offsets.File.Rename(offsetsName);
+        if (newNameOf(Times.File.Name) is { } timesName)
+            Times.File.Rename(timesName);
+        if (newNameOf(Transactions.Name) is { } transactionsName)
+            Transactions.Rename(transactionsName);
     }
 }
 

@@ -84,8 +84,13 @@ public readonly struct LocalPart(PartitionLog log)
 
     private static void Save(LogState log, LogSegment[] firstOnes)
     {
-        foreach (LogSegment segment in firstOnes)
-            BoundarySnapshots.Read(log, segment.BaseOffset);
+        for (int i = 0; i < firstOnes.Length; i++)
+        {
+            if (i > 0 && i % Limits.SegmentsPerStep == 0)
+                LogDeletion.PauseBetweenSteps(log);
+            BoundarySnapshots.Read(log, firstOnes[i].BaseOffset);
+        }
+
         LogFlush.Run(log, FlushScope.Rolled);
         // What local retention leaves must not depend on the journal.
         Invariant.That(log.Closed || log.Flush.InPlace.Offset >= firstOnes[^1].BaseOffset);

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Segments;
 using Moldau.Storage.Tests.Cleaning;
@@ -52,10 +53,47 @@ public sealed class ManySegmentsTests
         Assert.Empty(log.Log.Damage);
     }
 
-    [Fact]
-    public async Task A_leader_epoch_that_begins_between_two_steps_of_a_truncation_continues_a_whole_log()
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(Segments - 3, false)]
+    [InlineData(1000, true)]
+    public async Task A_log_without_snapshots_is_truncated_in_steps_and_keeps_its_producers(long offset, bool isFull)
     {
         CompactedLog log = await FillAsync(CompactedLog.Config with { Compact = false });
+        DeleteSnapshots(log.Log);
+        Dictionary<LogSegment[], int> steps = CountOperationsUnderLock(log.Log);
+
+        Assert.Equal(ErrorCode.None, isFull ? log.Log.TruncateFullyAndStartAt((Offset)offset) : log.Log.TruncateTo((Offset)offset));
+
+        Assert.InRange(steps.Values.Max(), 1, OperationsMax);
+        Assert.Equal(isFull ? [] : [(int)offset - 1], log.Log.ActiveProducers().Select(static producer => producer.LastSequence));
+        log = await log.Reopen(disk, clean: false);
+        Assert.Equal((offset, isFull ? 0 : offset), (log.Log.LogEndOffset.Value, log.Contents().Length));
+        Assert.Empty(log.Log.Damage);
+    }
+
+    [Fact]
+    public async Task A_log_that_starts_over_removes_the_segments_below_its_start_in_steps()
+    {
+        CompactedLog log = await FillAsync(CompactedLog.Config with { Compact = false });
+        log.Log.DeleteRecords((Offset)(Segments - 2));
+        Dictionary<LogSegment[], int> steps = CountOperationsUnderLock(log.Log);
+
+        Assert.Equal(ErrorCode.None, log.Log.TruncateFullyAndStartAt((Offset)1000));
+
+        Assert.InRange(steps.Values.Max(), 1, OperationsMax);
+        log = await log.Reopen(disk, clean: false);
+        Assert.Equal((1000, 1000), (log.Log.LogStartOffset.Value, log.Log.LogEndOffset.Value));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_leader_epoch_that_begins_between_two_steps_of_a_truncation_continues_a_whole_log(bool hasSnapshots)
+    {
+        CompactedLog log = await FillAsync(CompactedLog.Config with { Compact = false });
+        if (!hasSnapshots)
+            DeleteSnapshots(log.Log);
         Offset end = Offset.None;
         disk.BeforeOperation += _ =>
         {
@@ -66,6 +104,7 @@ public sealed class ManySegmentsTests
         Assert.Equal(ErrorCode.FencedLeaderEpoch, log.Log.TruncateTo((Offset)3, leaderEpoch: 1));
 
         Assert.InRange(end.Value, 4, Segments - 1);
+        Assert.Equal(end.Value - 1, Assert.Single(log.Log.ActiveProducers()).LastSequence);
         AppendResult appended = log.Log.AppendAsLeader(TestBatch.Keyed(log.NowMs, ("new", "1")), new AppendContext((LeaderEpoch)2));
         Assert.Equal(end, appended.BaseOffset);
         log.Commit();
@@ -90,14 +129,33 @@ public sealed class ManySegmentsTests
     private async Task<CompactedLog> FillAsync(LogConfig config)
     {
         CompactedLog log = await CompactedLog.New(disk, config with { FileDeleteDelayMs = 60_000 });
-        for (int i = 0; i < Segments; i++)
+        Fill(log, Segments);
+        return log;
+    }
+
+    /// <summary>Appends segments with one record of an idempotent producer each.</summary>
+    internal static void Fill(CompactedLog log, int segments)
+    {
+        for (int i = 0; i < segments; i++)
         {
-            log.Write(("k", $"{i}"));
+            var producer = new RecordBatchOptions
+            {
+                ProducerId = (ProducerId)7,
+                ProducerEpoch = 0,
+                BaseSequence = i,
+            };
+            log.Append(TestBatch.Keyed(producer, log.NowMs - 2 * (segments - i), ("k", $"{i}")));
             log.Log.Roll();
         }
 
         log.Commit();
-        return log;
+    }
+
+    /// <summary>Leaves only the latest producer snapshot, as Apache Kafka before 2.8 did.</summary>
+    internal static void DeleteSnapshots(PartitionLog log)
+    {
+        lock (log.State.Gate)
+            Storage.Recovery.StraySnapshots.Delete(log.State, offset => offset < log.LogEndOffset);
     }
 
     // Each step replaces the list of segments.

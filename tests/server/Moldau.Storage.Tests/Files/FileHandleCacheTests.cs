@@ -74,8 +74,8 @@ public sealed class FileHandleCacheTests
 
     private LogFile NewFile()
     {
-        string path = $"/data/{created++}.log";
-        disk.Open(path, FileOpen.CreateEmpty).Dispose();
-        return new LogFile(cache, path);
+        string name = $"{created++}.log";
+        disk.Open($"/data/{name}", FileOpen.CreateEmpty).Dispose();
+        return new LogFile(cache, new LogFolder("/data"), name);
     }
 }

@@ -68,7 +68,7 @@ public sealed class IndexPageCacheTests
     private static OffsetIndex Filled(SimulatedStore store, out IndexPageCache pieces)
     {
         pieces = new IndexPageCache();
-        var index = new OffsetIndex(store.Files, pieces, "/data/0.index", 0);
+        var index = new OffsetIndex(store.Files, pieces, new("/data"), "0.index", 0);
         for (int i = 1; i <= Entries; i++)
             index.Append(i * 10, i * IntervalBytes);
         index.File.Persist();
@@ -77,7 +77,7 @@ public sealed class IndexPageCacheTests
 
     private static OffsetIndex Small(SimulatedStore store, IndexPageCache pieces, int number)
     {
-        var index = new OffsetIndex(store.Files, pieces, $"/data/{number + 1}.index", 0);
+        var index = new OffsetIndex(store.Files, pieces, new("/data"), $"{number + 1}.index", 0);
         index.Append(1, number + 1);
         index.File.Persist();
         return index;

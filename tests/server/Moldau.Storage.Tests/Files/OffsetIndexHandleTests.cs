@@ -13,7 +13,7 @@ public sealed class OffsetIndexHandleTests
         try
         {
             string path = Path.Combine(folder, "00000000000000000000.index");
-            var index = new OffsetIndex(new PhysicalFileSystem(), new IndexPageCache(), path, 0);
+            var index = new OffsetIndex(new PhysicalFileSystem(), new IndexPageCache(), new(folder), Path.GetFileName(path), 0);
             for (int i = 1; i <= 1000; i++)
                 index.Append(i * 10, i * 4096);
             index.File.Persist();

@@ -237,7 +237,7 @@ public sealed class TransactionIndexTests
         PartitionLog log = store.Create("t");
         AppendAborted(log);
         log.Roll();
-        var file = new TransactionIndex(disk, $"/data/t-0/{SegmentNames.File(0, SegmentNames.TransactionIndex)}");
+        var file = new TransactionIndex(disk, new("/data/t-0"), SegmentNames.File(0, SegmentNames.TransactionIndex));
         Assert.Equal([First, Second], file.Entries.ToArray());
     }
 
@@ -273,7 +273,7 @@ public sealed class TransactionIndexTests
         LogFlush.Run(log.State, FlushScope.All);
         Assert.Equal(0, folderFlushes);
         disk.PowerCut();
-        var file = new TransactionIndex(disk, $"/data/t-0/{SegmentNames.File(0, SegmentNames.TransactionIndex)}");
+        var file = new TransactionIndex(disk, new("/data/t-0"), SegmentNames.File(0, SegmentNames.TransactionIndex));
         Assert.Equal([First, Second, new((ProducerId)3, 4, 5, 6)], file.Entries.ToArray());
     }
 
@@ -316,14 +316,14 @@ public sealed class TransactionIndexTests
         disk.CreateDirectory("/data");
         using (IFile file = disk.Open("/data/large", FileOpen.CreateEmpty))
             file.SetLength((Limits.AbortedTransactionsPerSegmentMax + 1L) * TransactionIndex.EntryBytes);
-        Assert.Throws<IndexException>(() => new TransactionIndex(disk, "/data/large").Entries);
+        Assert.Throws<IndexException>(() => new TransactionIndex(disk, new("/data"), "large").Entries);
     }
 
     [Fact]
     public void Readers_keep_their_entries_while_the_index_is_truncated_and_grows()
     {
         disk.CreateDirectory("/data");
-        var index = new TransactionIndex(disk, "/data/index");
+        var index = new TransactionIndex(disk, new("/data"), "index");
         AbortedTransaction[] all =
         [
             .. Enumerable.Range(0, 10).Select(static i => new AbortedTransaction((ProducerId)i, 2 * i, (2 * i) + 1, (2 * i) + 2)),
@@ -337,7 +337,7 @@ public sealed class TransactionIndexTests
         Assert.Equal(all, before.ToArray());
         Assert.Equal([.. all[..5], First with { LastOffset = 100 }], index.Entries.ToArray());
         index.Flush();
-        Assert.Equal(index.Entries.ToArray(), new TransactionIndex(disk, "/data/index").Entries.ToArray());
+        Assert.Equal(index.Entries.ToArray(), new TransactionIndex(disk, new("/data"), "index").Entries.ToArray());
     }
 
     [Fact]
@@ -356,7 +356,7 @@ public sealed class TransactionIndexTests
             store.Disk.Faults.Clear();
             await store.Pass(TimeSpan.FromSeconds(2));
             Assert.Equal(4, log.FlushedOffset.Value);
-            var file = new TransactionIndex(store.Files, $"/data/t-0/{SegmentNames.File(0, SegmentNames.TransactionIndex)}");
+            var file = new TransactionIndex(store.Files, new("/data/t-0"), SegmentNames.File(0, SegmentNames.TransactionIndex));
             Assert.Equal([First, Second], file.Entries.ToArray());
         });
 
