@@ -52,6 +52,11 @@ public sealed class StateTypeTests
         await RefusedAsync(_ => new List<HashSet<string>> { new(StringComparer.OrdinalIgnoreCase) }, "the comparer of");
         // JSON reads the interface as a HashSet.
         await RefusedAsync(score => new Podium(new SortedSet<long>([score])), "Podium.Best");
+        // These read back with another comparer of the same type.
+        await RefusedAsync(_ => new Ranking(Comparer<long>.Create(static (left, right) => left.CompareTo(right))), "the comparer of");
+        await RefusedAsync(_ => new Ranking(Ranking.Signed(1)), "the comparer of");
+        await RefusedAsync(_ => new Ladder(new Direction(isDown: false)), "the comparer of");
+        await RefusedAsync(_ => new Initials(length: 2), "the comparer of");
 
         static async Task RefusedAsync<T>(Func<long, T> create, string cause)
         {
@@ -69,6 +74,9 @@ public sealed class StateTypeTests
         await StoredAsync<ICollection<string>>(_ => new HashSet<string>(["a"]));
         await StoredAsync<IEnumerable<string>>(_ => new SortedSet<string>(["a"], StringComparer.Ordinal));
         await StoredAsync(score => new Descending { score });
+        await StoredAsync(score => new Ranking(Ranking.Signed(-1)) { score });
+        await StoredAsync(score => new Ladder(new Direction(isDown: true)) { score });
+        await StoredAsync(_ => new Initials(length: 1) { "a" });
         await StoredAsync(score => new Podium(new SortedSet<long>([score])), static app => app.Forget<Podium>("Best"));
 
         static async Task StoredAsync<T>(Func<long, T> create, Action<TopologyBuilder>? declare = null)
@@ -77,6 +85,14 @@ public sealed class StateTypeTests
             await driver.SendAsync("in a 1", "in a 2");
             Assert.Single(driver.ReadStore<string, T>("s"));
         }
+    }
+
+    [Fact]
+    public async Task A_comparer_does_not_pass_for_an_earlier_one_of_its_type()
+    {
+        var driver = new TopologyDriver(Storing(static sign => new Ranking(Ranking.Signed((int)sign))));
+        await driver.SendAsync("in a -1");
+        await Assert.ThrowsAsync<TopologyException>(() => driver.SendAsync("in b 1"));
     }
 
     [Fact]
@@ -290,6 +306,32 @@ public sealed class StateTypeTests
     private sealed record Podium(ISet<long> Best);
 
     private sealed class Descending() : SortedSet<long>(Comparer<long>.Create(static (left, right) => right.CompareTo(left)));
+
+    private sealed class Ranking(IComparer<long> order) : SortedSet<long>(order)
+    {
+        public Ranking()
+            : this(Signed(-1)) { }
+
+        public static Comparer<long> Signed(int sign) => Comparer<long>.Create((left, right) => sign * left.CompareTo(right));
+    }
+
+    private sealed class Direction(bool isDown) : IComparer<long>
+    {
+        public int Compare(long x, long y) => isDown ? y.CompareTo(x) : x.CompareTo(y);
+    }
+
+    private sealed class Ladder(Direction direction) : SortedSet<long>(direction)
+    {
+        public Ladder()
+            : this(new Direction(isDown: true)) { }
+    }
+
+    private sealed class Initials(int length)
+        : HashSet<string>(EqualityComparer<string>.Create((left, right) => left![..length] == right![..length], static _ => 0))
+    {
+        public Initials()
+            : this(1) { }
+    }
 
     private sealed record Renamed(long Total);
 

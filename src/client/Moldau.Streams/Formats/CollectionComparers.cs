@@ -112,7 +112,7 @@ internal static class CollectionComparers
             if (value is null || depth > DepthMax || PlanOf(value.GetType()) is not { IsEmpty: false } plan)
                 return;
             if (!IsSequence(declared) && plan.Comparer?.GetValue(value) is { } comparer && !IsDefaultEquality(plan.Comparer, comparer))
-                Found.Add(place with { Kind = comparer is StringComparer ? comparer : comparer.GetType() });
+                Found.Add(place with { Kind = ComparerKinds.Of(comparer) });
             // A member that is not stored may lead back.
             if (depth > 1 && !(seen ??= new(ReferenceEqualityComparer.Instance)).Add(value))
                 return;

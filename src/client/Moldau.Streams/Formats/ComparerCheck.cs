@@ -10,6 +10,9 @@ namespace Moldau.Streams.Formats;
 /// <param name="isAccepted">Returns whether the application goes on without a comparer.</param>
 internal sealed class ComparerCheck<T>(Func<T, T> copy, Func<HiddenMember, bool> isAccepted)
 {
+    // A comparer with a waiver may have other settings in each value.
+    private const int VerifiedMax = 256;
+
     // A copy costs more than a write, so it is made once for each comparer.
     private readonly ConcurrentDictionary<PlacedComparer, bool> verified = new();
 
@@ -31,6 +34,8 @@ internal sealed class ComparerCheck<T>(Func<T, T> copy, Func<HiddenMember, bool>
             {
                 StopsTask = true,
             };
+        if (verified.Count >= VerifiedMax)
+            verified.Clear();
         foreach (PlacedComparer comparer in comparers)
             verified[comparer] = true;
     }
