@@ -13,9 +13,12 @@ const security = login && {
     mechanism: login.mechanism.toLowerCase(), username: login.user, password: login.password, oauthBearerProvider: async () => ({ value: login.token })
   }
 }
-const kafka = new Kafka({
-  clientId: 'kafkajs-test', brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: command === 'refused' ? 1 : 8 }, ...security
-})
+// Connecting follows only the client's rule, not that of a producer. A node that is killed again and again may be away at any attempt.
+const retry = {
+  refused: { retries: 1 },
+  acknowledge: { initialRetryTime: 50, maxRetryTime: 500, retries: Number.MAX_SAFE_INTEGER }
+}[command] ?? { retries: 8 }
+const kafka = new Kafka({ clientId: 'kafkajs-test', brokers: [bootstrap], logLevel: logLevel.NOTHING, retry, ...security })
 
 const linesOf = file => readFileSync(file, 'utf8').replace(/\n$/, '').split('\n')
 const textOf = message => message.value.toString('utf8')
@@ -225,7 +228,7 @@ const commands = {
   async acknowledge (prefix) {
     let stopped = false
     process.stdin.on('end', () => { stopped = true }).resume()
-    await withProducer({ maxInFlightRequests: 1, retry: { initialRetryTime: 50, maxRetryTime: 500, retries: 1000 } }, async producer => {
+    await withProducer({ maxInFlightRequests: 1, retry }, async producer => {
       for (let next = 0; !stopped; next += 20) {
         const messages = Array.from({ length: 20 }, (_, i) => ({ partition: 0, value: `${prefix}${next + i}` }))
         const [result] = await producer.send({ topic, acks: -1, messages })

@@ -156,11 +156,15 @@ public sealed class AccessTokenTests : IDisposable
     {
         DateTimeOffset now = default;
         using var live = new TokenIssuer(() => now);
+        // A request has a timeout by the real clock, and would be repeated on a busy machine.
+        string file = Path.GetTempFileName();
+        File.WriteAllText(file, live.Keys());
         SaslWorld.Run(
             async world =>
             {
                 now = world.Time.GetUtcNow();
                 await LogInAsync();
+                File.Delete(file);
                 IncrementalAlterConfigsRequest change = new()
                 {
                     Resources =
@@ -175,10 +179,7 @@ public sealed class AccessTokenTests : IDisposable
                 };
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await (await world.ConnectAsync()).AskAsync(change, 1)).Responses[0].ErrorCode);
                 await world.Scheduler.Delay(TimeSpan.FromSeconds(5));
-                live.Hold = new TaskCompletionSource<int>();
-                live.Hold.SetResult(503);
                 await LogInAsync();
-                Assert.Equal(1, live.KeyRequests);
 
                 async Task LogInAsync()
                 {
@@ -199,7 +200,7 @@ public sealed class AccessTokenTests : IDisposable
                 }
             },
             ("sasl.enabled.mechanisms", "OAUTHBEARER"),
-            ("sasl.oauthbearer.jwks.endpoint.url", $"{live.Url}/keys"),
+            ("sasl.oauthbearer.jwks.endpoint.url", new Uri(file).AbsoluteUri),
             ("sasl.oauthbearer.expected.issuer", live.Url),
             ("sasl.oauthbearer.expected.audience", "cluster")
         );
