@@ -29,6 +29,12 @@ internal static class ProcessTree
         return TimeSpan.FromSeconds((double)ticks / TicksPerSecond);
     }
 
+    /// <summary>Returns the processor time of this process's children that have ended.</summary>
+    public static TimeSpan EndedChildrenTime() =>
+        Stat("/proc/self") is { } stat
+            ? TimeSpan.FromSeconds((double)(Number(stat[ChildrenUserTime]) + Number(stat[ChildrenSystemTime])) / TicksPerSecond)
+            : TimeSpan.Zero;
+
     /// <summary>Processor time of one thread.</summary>
     /// <param name="folder">What /proc tells of it.</param>
     public static TimeSpan ThreadTime(string folder) =>

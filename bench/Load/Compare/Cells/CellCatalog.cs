@@ -146,6 +146,8 @@ internal static class CellCatalog
         ),
         new TransactionsCell("transactions", 1, FlushTier.PageCache),
         .. RequestCell.All,
+        new CommandCell(1),
+        new CommandCell(1000),
         new CompactionCell("compaction-small", SmallRecord, Confluent.Kafka.CompressionType.None),
         new CompactionCell("compaction-lz4", BigRecord, Confluent.Kafka.CompressionType.Lz4),
         new RebalanceCell(),
@@ -222,6 +224,7 @@ internal static class CellCatalog
         "rebalance",
         "recovery-1",
         "recovery-1000",
+        "commands",
     ];
 
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput), new(Cost)];
