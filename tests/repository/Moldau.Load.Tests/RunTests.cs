@@ -40,7 +40,7 @@ public sealed class RunTests
 
     [Theory]
     [InlineData("C2 CompilerThre", true)]
-    [InlineData(".NET Tiered Com", true)]
+    [InlineData(".NET Tiered JIT", true)]
     [InlineData(".NET TP Worker", false)]
     public void The_status_of_a_thread_has_its_context_switches_and_whether_it_compiles(string name, bool isCompiler) =>
         Assert.Equal(

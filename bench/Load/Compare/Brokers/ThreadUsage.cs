@@ -5,8 +5,8 @@ namespace Moldau.Load.Compare.Brokers;
 /// <summary>Represents what the threads of some processes have used up to a moment. A thread that has ended is not counted.</summary>
 internal sealed class ThreadUsage
 {
-    // The background compilers of HotSpot and .NET. The kernel keeps 15 characters of a name.
-    private static readonly string[] Compilers = ["C1 CompilerThre", "C2 CompilerThre", ".NET Tiered Com"];
+    // How the names of the background compilers of HotSpot and .NET begin. Their ends differ between releases.
+    private static readonly string[] Compilers = ["C1 Compiler", "C2 Compiler", ".NET Tiered"];
 
     private readonly Dictionary<string, (TimeSpan Compiling, long Switches)> threads = [];
 
@@ -40,10 +40,12 @@ internal sealed class ThreadUsage
     {
         string[][] fields = [.. lines.Select(static line => line.Split(':', 2, StringSplitOptions.TrimEntries))];
         return (
-            fields.Any(static field => field is ["Name", var name] && Compilers.Contains(name)),
+            fields.Any(static field => field is ["Name", var name] && IsCompiler(name)),
             fields
                 .Where(static field => field[0] is "voluntary_ctxt_switches" or "nonvoluntary_ctxt_switches")
                 .Sum(static field => long.Parse(field[1], CultureInfo.InvariantCulture))
         );
     }
+
+    private static bool IsCompiler(string name) => Compilers.Any(start => name.StartsWith(start, StringComparison.Ordinal));
 }
