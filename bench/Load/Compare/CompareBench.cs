@@ -26,7 +26,7 @@ internal static class CompareBench
         string state = Pressure.Require(options.IsBusyAccepted ? Pressure.Now() : await Pressure.CalmAsync(), options.IsBusyAccepted);
         if (options.Baseline is { } baseline)
             contenders.Add(Contender.Moldau(baseline, isBaseline: true));
-        else if (peer != null)
+        else if (peer != null && !options.IsAlone)
             contenders.Add(Contender.Kafka(peer));
 
         string commit = Machine.Commit(RepositoryFolder.Root),

@@ -25,6 +25,12 @@ internal sealed record CompareOptions
     /// <summary>Whether this is only to see that it works: little data, one run, no results file.</summary>
     public bool IsQuick { get; init; }
 
+    /// <summary>Gets whether the cells have the short times of the published results.</summary>
+    public bool IsShort { get; init; }
+
+    /// <summary>Gets whether Apache Kafka only provides its clients, and is not measured.</summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>Whether a busy machine is accepted.</summary>
     public bool IsBusyAccepted { get; init; }
 
@@ -47,7 +53,7 @@ internal sealed record CompareOptions
 
     /// <summary>Gets whether the tables are written to bench/RESULTS.md, and not only printed.</summary>
     public bool ReplacesResults =>
-        this is { Cells: [CellCatalog.Headline], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false };
+        this is { Cells: [CellCatalog.Headline], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false, IsAlone: false };
 
     /// <summary>Gets how much the cells move, and how long they take.</summary>
     public CellScale Scale
@@ -58,7 +64,7 @@ internal sealed record CompareOptions
             CellScale full = CellScale.Of(Gibibytes, TimeSpan.FromSeconds(Seconds), soak);
             CellScale scale =
                 IsQuick ? CellScale.Quick(soak)
-                : Cells is [CellCatalog.Headline or CellCatalog.DataPath or CellCatalog.Efficiency] ? full.Shortened()
+                : IsShort || Cells is [CellCatalog.Headline or CellCatalog.DataPath or CellCatalog.Efficiency] ? full.Shortened()
                 : full;
             // A quarter of this preset's volume is written in a third of a second, which one pause of the host can double.
             if (Cells is [CellCatalog.DataPath] && !IsQuick)
@@ -79,6 +85,8 @@ internal sealed record CompareOptions
             --warmup-seconds N a warm-up that has not put the JIT compiler to rest begins no round after this time (300)
             --runs N           how often each is measured (5)
             --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
+            --short            the short times of the headline cells, for any cells
+            --alone            Apache Kafka is not measured; --peer only provides the Java clients
             --quick            little data and one run: does it work
             --node FILE        the moldau executable (published to artifacts/moldau first)
             --driver KIND      wire: the replayer; stock: librdkafka and Apache Kafka's tools; both (both)
@@ -91,17 +99,16 @@ internal sealed record CompareOptions
     /// <exception cref="LoadUsageException">An option is unknown, without value, or out of range.</exception>
     public static CompareOptions Parse(string[] args)
     {
-        CompareOptions options = PresetOf(args);
+        CompareOptions options = PresetOf(args) with
+        {
+            IsShort = args.Contains("--short"),
+            IsAlone = args.Contains("--alone"),
+            IsBusyAccepted = args.Contains("--busy-ok"),
+        };
         for (int i = 0; i < args.Length; i++)
         {
-            if (args[i] == "--quick")
+            if (args[i] is "--quick" or "--short" or "--alone" or "--busy-ok")
                 continue;
-            if (args[i] == "--busy-ok")
-            {
-                options = options with { IsBusyAccepted = true };
-                continue;
-            }
-
             string option = args[i],
                 value = i + 1 < args.Length ? args[++i] : throw new LoadUsageException($"{option} needs a value");
             options = option switch
@@ -133,7 +140,7 @@ internal sealed record CompareOptions
         var brief = new CompareOptions { Attempts = 1, Gibibytes = 0.5 };
         if (args.Contains("--quick"))
             return brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 };
-        if (args.Contains(CellCatalog.Headline) || args.Contains(CellCatalog.Efficiency))
+        if (args.Contains(CellCatalog.Headline) || args.Contains(CellCatalog.Efficiency) || args.Contains("--short"))
             return brief with { Runs = 3, WarmupSeconds = 600 };
         if (args.Contains(CellCatalog.DataPath))
             return brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 };

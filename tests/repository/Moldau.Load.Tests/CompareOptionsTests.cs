@@ -30,6 +30,7 @@ public sealed class CompareOptionsTests
     [InlineData(false, "--cells", "headline", "--peer", "there", "--quick")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--driver", "wire")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--baseline", "old")]
+    [InlineData(false, "--cells", "headline", "--peer", "there", "--alone")]
     [InlineData(false, "--cells", "soak", "--peer", "there")]
     public void Only_a_whole_comparison_of_the_headline_cells_replaces_the_results(bool replaces, params string[] args) =>
         Assert.Equal(replaces, CompareOptions.Parse(args).ReplacesResults);
@@ -45,6 +46,10 @@ public sealed class CompareOptionsTests
         Assert.True(options.IsQuick);
         Assert.False(options.ReplacesResults);
     }
+
+    [Fact]
+    public void Short_gives_any_cells_the_times_of_the_headline_cells() =>
+        Assert.Equal(CompareOptions.Parse(["--cells", "headline"]).Scale, CompareOptions.Parse(["--cells", "width", "--short"]).Scale);
 
     [Fact]
     public void Cells_and_the_rest_are_read()
