@@ -49,7 +49,7 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
 
     /// <summary>
     /// Returns the partitions that are not idle, in the order in which a fetch reads them. All are returned after a change of ACLs or
-    /// settings, and once for each <see cref="Limits.ShareStateLease"/>: only the renewal of a lease shows that a group was reset.
+    /// settings, and once in each <see cref="ShareStateLease.RenewalWindowMs"/>, because fetches renew the leases.
     /// </summary>
     public ShareTurn[] InTurn(MetadataImage image, long nowMs)
     {
@@ -66,7 +66,7 @@ internal sealed class ShareSession(string groupId, string memberId, int firstTur
             {
                 MakeAllDue();
                 walked = (image.Acls, image.Configs);
-                nextWalkMs = nowMs + (long)Limits.ShareStateLease.TotalMilliseconds;
+                nextWalkMs = nowMs + ShareStateLease.RenewalWindowMs;
             }
 
             changes.TakeReported();

@@ -13,6 +13,9 @@ namespace Moldau.Broker.Sharing;
 /// <param name="loaded">The state as the coordinator had it after the load.</param>
 internal sealed class ShareStateLease(ShareState loaded)
 {
+    /// <summary>How often fetches have to read a partition, so that its lease is renewed while it is still relied on.</summary>
+    public const int RenewalWindowMs = AheadMs - MarginMs;
+
     /// <summary>How long before its end a lease is not relied on, so that it does not end during the fetch that has checked it.</summary>
     private const int MarginMs = 100;
 

@@ -38,12 +38,12 @@ public sealed class ShareSessionTests
     }
 
     [Fact]
-    public void All_partitions_are_read_once_for_each_lease()
+    public void All_partitions_are_read_often_enough_to_renew_their_leases()
     {
         Fetch(0);
 
-        Assert.Empty(Fetch(999));
-        Assert.Equal([1, 2, 0], Fetch(1000));
+        Assert.Empty(Fetch(ShareStateLease.RenewalWindowMs - 1));
+        Assert.Equal([1, 2, 0], Fetch(ShareStateLease.RenewalWindowMs));
     }
 
     [Fact]
