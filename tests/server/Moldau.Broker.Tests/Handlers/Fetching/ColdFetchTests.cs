@@ -73,6 +73,8 @@ public sealed class ColdFetchTests
             (FetchResponse response, double ms) = await TimeAsync(world, client, request);
             Assert.Equal(["a", "a", "a"], ValuesOf(response));
             Assert.InRange(ms, 199, 250);
+            // Within the grace, the response waits for all reads. Later it would have the one that happens to end first.
+            Array.ForEach(tiers, static tier => tier.Latency = FetchWait.TierGrace / 2);
             request.MinBytes = request.MaxBytes = batch / 2;
             Assert.Equal(["a", "", ""], ValuesOf(await client.AskAsync(request, 12)));
         });
