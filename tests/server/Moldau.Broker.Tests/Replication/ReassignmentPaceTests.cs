@@ -16,7 +16,11 @@ public sealed class ReassignmentPaceTests : IDisposable
         Other = 1,
         Target = 3;
 
-    private static readonly string Value = new('x', 100_000);
+    // The journal would compress a repeated letter, and leave the volume idle.
+    private static readonly string Value = new Random(1).GetString(
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789",
+        100_000
+    );
 
     private readonly ReplicaCluster cluster = new(seed: 1);
 
