@@ -1,4 +1,6 @@
+using Moldau.Client.Admin;
 using Moldau.Insight;
+using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Diagnosing.Rules;
 
@@ -27,6 +29,20 @@ public sealed class VolumeRulesTests
 
         Assert.Contains("/busy on broker 2", finding.Text, StringComparison.Ordinal);
         Assert.EndsWith(end, finding.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1.1, null, true)]
+    [InlineData(1.1, "/journal", false)]
+    [InlineData(0, null, false)]
+    public void A_volume_for_the_journal_is_advised_only_while_the_saturated_one_has_it(double latencyMs, string? folder, bool isAdvised)
+    {
+        NodeGauge[] gauges = [new(NodeGauge.BandwidthSaturation, "/data", 0.9), new(NodeGauge.WriteLatencyMs, "/data", latencyMs)];
+        var settings = new BrokerSettings(2, [new ConfigEntry("moldau.journal.dir", folder, default, true, false, [], null)]);
+
+        Finding finding = Assert.Single(VolumeRules.Apply(2, gauges, settings));
+
+        Assert.Equal(isAdvised, finding.Remedies.Any(static each => each.Text.Contains("moldau.journal.dir", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -23,7 +23,9 @@ internal static class DiskRules
             from gauge in report.Gauges
             where gauge.Name == SharedAlerts.DiskSlow.Measure && SharedAlerts.DiskSlow.IsRaisedBy(gauge.Value)
             select Slow(evidence.View, report.Node, gauge),
-            .. evidence.Insight.Reports.SelectMany(static report => VolumeRules.Apply(report.Node, report.Gauges)),
+            .. evidence.Insight.Reports.SelectMany(report =>
+                VolumeRules.Apply(report.Node, report.Gauges, evidence.BrokerConfigs.FirstOrDefault(each => each.Broker == report.Node))
+            ),
         ];
 
     /// <summary>Returns the brokers with a directory that takes no records. Its finding also names their partitions.</summary>

@@ -1,4 +1,5 @@
 using Moldau.Insight;
+using Moldau.Operations.Clusters;
 using static System.FormattableString;
 
 namespace Moldau.Operations.Diagnosing.Rules;
@@ -10,9 +11,19 @@ internal static class VolumeRules
     private const double SaturationMax = 0.5;
 
     private const string LargerBatches = "send larger batches, with batch.size and linger.ms",
-        Compression = "compress their batches, with compression.type";
+        Compression = "compress their batches, with compression.type",
+        JournalDir = "moldau.journal.dir";
 
-    public static IEnumerable<Finding> Apply(int broker, IEnumerable<NodeGauge> gauges)
+    private static readonly Remedy MoveJournal = new(
+        $"Or give the journal a small volume of its own, so that this one gets small batches once instead of twice: set {JournalDir} "
+            + "to a folder on that volume, and restart the broker gracefully."
+    );
+
+    /// <summary>Returns the findings of a broker.</summary>
+    /// <param name="broker">Its id.</param>
+    /// <param name="gauges">What it has measured.</param>
+    /// <param name="settings">Its configuration; null if that could not be read.</param>
+    public static IEnumerable<Finding> Apply(int broker, IEnumerable<NodeGauge> gauges, BrokerSettings? settings = null)
     {
         foreach (IGrouping<string, NodeGauge> directory in gauges.GroupBy(static gauge => gauge.Label))
         {
@@ -21,7 +32,7 @@ internal static class VolumeRules
             if (isThrottled)
                 yield return Throttled(volume);
             if (Math.Max(volume[NodeGauge.IopsSaturation], volume[NodeGauge.BandwidthSaturation]) > SaturationMax)
-                yield return Saturated(volume, isThrottled);
+                yield return Saturated(volume, isThrottled, settings);
         }
     }
 
@@ -41,7 +52,7 @@ internal static class VolumeRules
         );
 
     // What a throttled volume delivers is not its limit.
-    private static Finding Saturated(Volume volume, bool isThrottled)
+    private static Finding Saturated(Volume volume, bool isThrottled, BrokerSettings? settings)
     {
         (double iops, double bandwidth) = (volume[NodeGauge.IopsSaturation], volume[NodeGauge.BandwidthSaturation]);
         List<string> seen = [];
@@ -64,9 +75,14 @@ internal static class VolumeRules
                     "Compare its IOPS and bandwidth with those provisioned for it and for its machine, and double the one that is reached."
                 ),
                 new Remedy($"Or let the producers of the busiest topics {saving}.", ShellCommand.Of("topic top")),
+                .. HasJournal(volume, settings) ? [MoveJournal] : Array.Empty<Remedy>(),
             ]
         );
     }
+
+    // A latency is known only after a write to the journal.
+    private static bool HasJournal(Volume volume, BrokerSettings? settings) =>
+        volume[NodeGauge.WriteLatencyMs] > 0 && string.IsNullOrEmpty(settings?.ValueOf(JournalDir));
 
     private sealed record Volume(int Broker, string Directory, Func<string, double> ValueOf)
     {
