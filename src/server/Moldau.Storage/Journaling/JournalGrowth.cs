@@ -1,5 +1,6 @@
 using Moldau.Runtime;
 using Moldau.Runtime.Files;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Journaling;
 
@@ -34,7 +35,7 @@ internal sealed class JournalGrowth(LogDirectory directory, JournalState state, 
 
     private JournalVolume? Volume => directory.Journal.Volume;
 
-    private int PieceBytes => directory.Io.JournalZerosBytes;
+    private int PieceBytes => directory.Io.ShareOf(IoClass.Release).Bytes;
 
     /// <summary>Called after each round. Begins to create the ring, or to add a file, if that is due.</summary>
     public void WakeIfDue()

@@ -157,10 +157,8 @@ internal sealed class JournalRounds
 
     private async Task CommitAsync()
     {
-        if (IsApart)
-            directory.Io.PartitionAwaitedElsewhere();
-        else
-            directory.Io.PartitionAwaited();
+        // Also if frames go to another volume: during a commit of ext4, appends wait for the queue of their own.
+        directory.Io.PartitionAwaited();
         using AwaitedWrite? write = IsApart ? null : directory.Io.BeginAwaited();
         TimeSpan began = directory.Io.Now;
         Volatile.Write(ref begunAt, Math.Max(1, directory.Scheduler.Time.GetTimestamp()));

@@ -35,7 +35,6 @@ public sealed class IoScheduler
     private long awaitedSince = Idle,
         progressAt,
         yieldsUntil,
-        producingUntil,
         pressedUntil;
 
     internal IoScheduler(LogDirectory directory)
@@ -68,7 +67,7 @@ public sealed class IoScheduler
 
     /// <summary>Gets the rate of a long task: unlimited, unless the release is behind or writes of producers have just queued.</summary>
     internal long BackgroundBytesPerSecond =>
-        !HasProducers || Now.Ticks >= Volatile.Read(ref pressedUntil) ? long.MaxValue
+        !Yields || Now.Ticks >= Volatile.Read(ref pressedUntil) ? long.MaxValue
         : meter.BytesPerSecond is > 0 and var delivered ? Math.Max(LeastShare.Bytes, (long)delivered / Limits.YieldingShare)
         : Limits.YieldingBytesPerSecond;
 
@@ -82,14 +81,8 @@ public sealed class IoScheduler
     /// <summary>Gets the time since the directory was opened.</summary>
     internal TimeSpan Now => directory.Scheduler.Time.GetElapsedTime(createdAt);
 
-    /// <summary>Gets the most zeros that are written at a time to the volume of the ring, where frames queue behind them.</summary>
-    internal int JournalZerosBytes => directory.Journal.Volume is null ? ShareOf(IoClass.Release).Bytes : YieldingShare.Bytes;
-
-    // Whether somebody has recently waited for this volume to make a partition durable.
+    // Whether somebody has recently waited for the flush of a partition.
     private bool Yields => Now.Ticks < Volatile.Read(ref yieldsUntil);
-
-    // The same for this volume or that of the journal. Producers also wait when the release cannot keep up with their frames.
-    private bool HasProducers => Yields || Now.Ticks < Volatile.Read(ref producingUntil);
 
     /// <summary>Returns what a class of work may have in flight at present. The class then counts as having work.</summary>
     public IoShare ShareOf(IoClass work)
@@ -151,9 +144,6 @@ public sealed class IoScheduler
 
     /// <summary>Records that somebody waits for the flush of a partition, so that background work yields.</summary>
     internal void PartitionAwaited() => Volatile.Write(ref yieldsUntil, (Now + YieldTime).Ticks);
-
-    /// <summary>Records that somebody waits for a frame on another volume, which the queue of this one does not delay.</summary>
-    internal void PartitionAwaitedElsewhere() => Volatile.Write(ref producingUntil, (Now + YieldTime).Ticks);
 
     /// <summary>Called by <see cref="AwaitedWrite"/>. Returns the duration of the write.</summary>
     internal TimeSpan Completed(TimeSpan began, bool isOneWrite)

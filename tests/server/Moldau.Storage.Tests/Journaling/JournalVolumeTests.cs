@@ -4,7 +4,6 @@ using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Journaling;
-using Moldau.Storage.Scheduling;
 using Moldau.Storage.Verification;
 using static Moldau.Storage.Tests.Journaling.JournalDisk;
 
@@ -356,25 +355,6 @@ public sealed class JournalVolumeTests
         };
         store["a", 0].Write("v", 1);
         Assert.Equal((stall, TimeSpan.Zero), (ofJournal, directory.StalledFor));
-    }
-
-    [Theory]
-    [InlineData(null, true)]
-    [InlineData(Volume, false)]
-    public async Task The_release_yields_only_to_frames_on_its_own_volume(string? journal, bool yields)
-    {
-        await using TestStore store = await WriteAsync(journal);
-        PartitionLog log = store["a", 0];
-        IoScheduler io = log.Directory.Io;
-        store.Time.Advance(TimeSpan.FromSeconds(6));
-        IoShare idle = io.ShareOf(IoClass.Release);
-
-        log.Write("v", 1);
-
-        Assert.Equal(yields, io.ShareOf(IoClass.Release).Bytes < idle.Bytes);
-        Assert.InRange(io.JournalZerosBytes, 1, 512 * 1024);
-        log.AppendAsLeader(TestBatch.Sized(300_000), new AppendContext((LeaderEpoch)2));
-        Assert.InRange(io.ShareOf(IoClass.Release).Bytes, 1, 512 * 1024);
     }
 
     private static bool IsOnVolume(string path) => path.StartsWith(Volume, StringComparison.Ordinal);
