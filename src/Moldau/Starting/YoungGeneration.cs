@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Moldau.Starting;
@@ -8,7 +9,9 @@ namespace Moldau.Starting;
 /// </summary>
 internal static partial class YoungGeneration
 {
-    private const string Setting = "GCgen0size";
+    // The runtime keeps the size between these two. Without the first, it takes the size of the processor's cache as the minimum.
+    private const string Minimum = "DOTNET_GCgen0size",
+        Maximum = "DOTNET_GCGen0MaxBudget";
 
     // Moldau.csproj sets the size for two cores. Less than twice that is not worth a second start of the runtime.
     private const long BytesPerCore = 2 << 20,
@@ -26,14 +29,17 @@ internal static partial class YoungGeneration
     public static bool IsNode(string program, string[] args) =>
         IsServerStart(program) || (args is [var first, ..] && (first == "start" || IsServerStart(first)));
 
-    /// <summary>Starts the program again with a larger size. Returns if that is needless or impossible, or the environment sets a size.</summary>
+    /// <summary>
+    /// Starts the program again with a larger size, or with the minimum from the environment. Returns if that is needless or impossible,
+    /// or the environment sets the maximum.
+    /// </summary>
     public static void Scale()
     {
+        long? scaled = BytesFor(Environment.ProcessorCount, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         if (
             !OperatingSystem.IsLinux()
-            || BytesFor(Environment.ProcessorCount, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) is not { } bytes
-            || (Environment.GetEnvironmentVariable($"DOTNET_{Setting}") ?? Environment.GetEnvironmentVariable($"COMPlus_{Setting}"))
-                is not null
+            || Environment.GetEnvironmentVariable(Maximum) is not null
+            || (Environment.GetEnvironmentVariable(Minimum) ?? scaled?.ToString("x", CultureInfo.InvariantCulture)) is not { } size
             || System.Diagnostics.Debugger.IsAttached
             || Environment.ProcessPath is not { } program
         )
@@ -43,7 +49,7 @@ internal static partial class YoungGeneration
             // With the arguments of the host, as in "dotnet moldau.dll start".
             string?[] arguments = [.. File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1], null];
             RemoveDiagnosticSocket();
-            if (SetVariable($"DOTNET_{Setting}", $"{bytes:x}", overwrites: 1) == 0)
+            if (SetVariable(Minimum, size, overwrites: 1) == 0 && SetVariable(Maximum, size, overwrites: 1) == 0)
                 _ = Execute(program, arguments);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
