@@ -91,7 +91,7 @@ public abstract class ServerContract(ServerFixture fixture) : StoreContract
     public async Task The_program_finds_that_everything_works_with_credentials_from_variables()
     {
         Finished run = await ProgramTests.RunAsync("store", "check", Server.UrlOf());
-        Assert.Equal(8, run.Succeeded().Lines.Count(static line => line.Contains("\tyes\t", StringComparison.Ordinal)));
+        Assert.Equal(9, run.Succeeded().Lines.Count(static line => line.Contains("\tyes\t", StringComparison.Ordinal)));
     }
 
     protected override IObjectStore Open() => OpenUrl(Server.UrlOf(), new(Server.Keys) { ["key.prefix"] = $"{Guid.NewGuid():N}/x-" });
