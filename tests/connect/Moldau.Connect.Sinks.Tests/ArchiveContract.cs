@@ -16,19 +16,16 @@ namespace Moldau.Connect.Sinks.Tests;
 public abstract class ArchiveContract
 {
     private const string Schedule = "rotate.schedule.interval.ms=600000";
-    private const string NoLastOffsets = "A folder with the names of S3 does not tell where its last file ends.";
 
     private readonly FakeTimeProvider clock = new(new(2024, 12, 30, 23, 50, 0, default));
-    private readonly Dictionary<TopicPartition, SinkCommit> commits = [];
+
+    protected Dictionary<TopicPartition, SinkCommit> Commits { get; } = [];
 
     protected string Folder { get; } = "f" + Guid.NewGuid().ToString("N");
 
     protected abstract string[] Destination { get; }
 
     protected virtual IStoreProvider Provider => new S3StoreProvider();
-
-    /// <summary>Gets whether names or labels tell the last offset of a file.</summary>
-    protected virtual bool HasLastOffsets => true;
 
     [Theory]
     [InlineData("flush.size=100")]
@@ -38,7 +35,7 @@ public abstract class ArchiveContract
     {
         await using SinkTaskDriver first = await Sink().Started();
         await first.PutAsync(OrdersFrom(0, 100));
-        commits.Clear();
+        Commits.Clear();
         await using SinkTaskDriver second = await Sink(setting).Started();
 
         RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => second.PutAsync(OrdersFrom(0, 100, "other")));
@@ -88,7 +85,7 @@ public abstract class ArchiveContract
         await sink.PutAsync(OrdersFrom(0, 10));
         clock.Advance(TimeSpan.FromMinutes(10));
         await sink.PutAsync([]);
-        commits[Orders] = commits[Orders] with { Offset = 0 };
+        Commits[Orders] = Commits[Orders] with { Offset = 0 };
         clock.Advance(TimeSpan.FromHours(5));
 
         await sink.StartAsync();
@@ -99,20 +96,6 @@ public abstract class ArchiveContract
         await AssertEachOnceAsync(110);
     }
 
-    [Fact]
-    public async Task A_cut_whose_records_were_compacted_since_makes_no_second_file()
-    {
-        Assert.SkipUnless(HasLastOffsets, NoLastOffsets);
-        await using SinkTaskDriver sink = await Sink().Started();
-        await sink.PutAsync(OrdersFrom(0, 200));
-        commits[Orders] = commits[Orders] with { Offset = 100 };
-
-        await sink.StartAsync();
-        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(101, 199)));
-
-        await AssertEachOnceAsync(200);
-    }
-
     [Theory]
     [InlineData("JsonFormat")]
     [InlineData("AvroFormat")]
@@ -121,35 +104,18 @@ public abstract class ArchiveContract
     {
         await using SinkTaskDriver sink = await Sink($"format.class={format}").Started();
         await sink.PutAsync(OrdersFrom(0, 200));
-        commits[Orders] = new(100, Note: null);
+        Commits[Orders] = new(100, Note: null);
 
         await sink.StartAsync();
         await sink.PutAsync(OrdersFrom(100, 200));
 
         using IObjectStore store = Open();
         Assert.Equal(3, await store.ListAsync($"{Folder}/", default).CountAsync());
-        Assert.Equal(300, commits[Orders].Offset);
+        Assert.Equal(300, Commits[Orders].Offset);
     }
 
-    [Theory]
-    [InlineData(50)]
-    [InlineData(150)]
-    public async Task A_rewind_into_a_file_waits(int offset)
-    {
-        Assert.SkipWhen(offset > 100 && !HasLastOffsets, NoLastOffsets);
-        await using SinkTaskDriver sink = await Sink().Started();
-        await sink.PutAsync(OrdersFrom(0, 200));
-        commits[Orders] = new(offset, Note: null);
-
-        await sink.StartAsync();
-        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(offset, 100)));
-        commits[Orders] = new(200, Note: null);
-        await sink.StartAsync();
-        await sink.PutAsync(OrdersFrom(200, 100));
-
-        Assert.Contains("set the offset back", wait.Message, StringComparison.Ordinal);
-        await AssertEachOnceAsync(300);
-    }
+    [Fact]
+    public Task A_rewind_into_an_earlier_file_waits() => AssertRewindWaitsAsync(50);
 
     protected static SinkRecord[] OrdersFrom(int first, int count, string item = "x") =>
         [.. Enumerable.Range(first, count).Select(id => OrderAt(id, id, item))];
@@ -163,8 +129,24 @@ public abstract class ArchiveContract
         )
         {
             Time = clock,
-            Commits = commits,
+            Commits = Commits,
         };
+
+    protected async Task AssertRewindWaitsAsync(int offset)
+    {
+        await using SinkTaskDriver sink = await Sink().Started();
+        await sink.PutAsync(OrdersFrom(0, 200));
+        Commits[Orders] = new(offset, Note: null);
+
+        await sink.StartAsync();
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(offset, 100)));
+        Commits[Orders] = new(200, Note: null);
+        await sink.StartAsync();
+        await sink.PutAsync(OrdersFrom(200, 100));
+
+        Assert.Contains("set the offset back", wait.Message, StringComparison.Ordinal);
+        await AssertEachOnceAsync(300);
+    }
 
     protected async Task AssertEachOnceAsync(int count)
     {
@@ -180,6 +162,26 @@ public abstract class ArchiveContract
     }
 }
 
+/// <summary>Adds what holds only in a store that tells where its last file ends. A folder with the names of S3 does not.</summary>
+public abstract class ServerArchiveContract : ArchiveContract
+{
+    [Fact]
+    public async Task A_cut_whose_records_were_compacted_since_makes_no_second_file()
+    {
+        await using SinkTaskDriver sink = await Sink().Started();
+        await sink.PutAsync(OrdersFrom(0, 200));
+        Commits[Orders] = Commits[Orders] with { Offset = 100 };
+
+        await sink.StartAsync();
+        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(101, 199)));
+
+        await AssertEachOnceAsync(200);
+    }
+
+    [Fact]
+    public Task A_rewind_into_the_last_file_waits() => AssertRewindWaitsAsync(150);
+}
+
 public sealed class FolderArchiveTests : ArchiveContract, IDisposable
 {
     private readonly FolderAsBucket bucket = new();
@@ -187,8 +189,6 @@ public sealed class FolderArchiveTests : ArchiveContract, IDisposable
     protected override string[] Destination => ["connector.class=S3Sink", "s3.bucket.name=b"];
 
     protected override IStoreProvider Provider => bucket;
-
-    protected override bool HasLastOffsets => false;
 
     public void Dispose() => bucket.Dispose();
 
@@ -225,7 +225,7 @@ public sealed class MinioFixture() : StoreFixture(StoreServerKind.Minio);
 public sealed class HdfsFixture() : StoreFixture(StoreServerKind.Hdfs);
 
 [Trait("category", "full")]
-public sealed class MinioArchiveTests(MinioFixture minio) : ArchiveContract, IClassFixture<MinioFixture>
+public sealed class MinioArchiveTests(MinioFixture minio) : ServerArchiveContract, IClassFixture<MinioFixture>
 {
     protected override string[] Destination => RealStoreTests.S3(minio.Server);
 
@@ -272,7 +272,7 @@ public sealed class MinioArchiveTests(MinioFixture minio) : ArchiveContract, ICl
 }
 
 [Trait("category", "long")]
-public sealed class HdfsArchiveTests(HdfsFixture hdfs) : ArchiveContract, IClassFixture<HdfsFixture>
+public sealed class HdfsArchiveTests(HdfsFixture hdfs) : ServerArchiveContract, IClassFixture<HdfsFixture>
 {
     protected override string[] Destination =>
         ["connector.class=io.confluent.connect.hdfs3.Hdfs3SinkConnector", $"hdfs.url=webhdfs://127.0.0.1:{hdfs.Server.Port + 1}/tmp"];
