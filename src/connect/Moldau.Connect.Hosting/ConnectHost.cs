@@ -24,8 +24,11 @@ public static class ConnectHost
         using ILoggerFactory loggers = LoggerFactory.Create(static log =>
             log.SetMinimumLevel(LogLevel.Trace)
                 .AddSimpleConsole(static format =>
-                    (format.SingleLine, format.UseUtcTimestamp, format.TimestampFormat) = (true, true, "yyyy-MM-ddTHH:mm:ss.fffZ ")
-                )
+                {
+                    format.SingleLine = true;
+                    format.UseUtcTimestamp = true;
+                    format.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
+                })
         );
         try
         {

@@ -38,7 +38,8 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         await WarnAsync(parts, cancellation);
 
         // An offset of Debezium keeps having no WAL until the stream has passed it.
-        Position position = committed is null ? slot.Position : committed with { Wal = committed.Wal is null ? null : slot.Position.Wal };
+        WalIdentity? wal = committed?.Wal is null ? null : slot.Position.Wal;
+        Position position = committed is null ? slot.Position : committed with { Wal = wal };
         bool isFinished = stored is { Snapshot: null } && !parts.Watch.States.State.IsSnapshotPending;
         SnapshotReader? snapshot = null;
         if (settings.Snapshot.IsDue(isFinished, hasGap: gap is not null))

@@ -31,8 +31,13 @@ public enum PluginKind
 /// <summary>Describes a class that configurations can name.</summary>
 public sealed class Plugin
 {
-    internal Plugin(string className, PluginKind kind, ConfigDef config, Delegate factory) =>
-        (ClassName, Kind, Config, Factory) = (className, kind, config, factory);
+    internal Plugin(string className, PluginKind kind, ConfigDef config, Delegate factory)
+    {
+        ClassName = className;
+        Kind = kind;
+        Config = config;
+        Factory = factory;
+    }
 
     /// <summary>Gets the full name.</summary>
     public string ClassName { get; }

@@ -19,7 +19,9 @@ internal sealed class ConnectorSettings
     /// <exception cref="ConfigException">The worker lacks the connector's class.</exception>
     public ConnectorSettings(WorkerConfig worker, ConnectPlugins plugins, Properties given)
     {
-        (this.worker, this.plugins, Given) = (worker, plugins, given);
+        this.worker = worker;
+        this.plugins = plugins;
+        Given = given;
         string name = given.GetValueOrDefault("connector.class") ?? throw new ConfigException("connector.class", "this key is missing");
         Plugin = plugins.Find(PluginKind.Connector, name)
             ?? throw new ConfigException("connector.class", plugins.WhyMissing(PluginKind.Connector, name)!);
@@ -127,14 +129,18 @@ internal sealed class ConnectorSettings
         || key.Contains(".converter.", StringComparison.Ordinal)
         || key.Contains(".consumer.", StringComparison.Ordinal);
 
-    private static string[] FilesIn(string key, string value) =>
-        value.Length == 0 ? []
-        : key == "keyTab" || key.EndsWith("store.location", StringComparison.Ordinal) ? [value]
-        : key.EndsWith(".url", StringComparison.Ordinal) && Uri.TryCreate(value, UriKind.Absolute, out Uri? url) && url.IsFile
-            ? [url.LocalPath]
-        : key.EndsWith("sasl.jaas.config", StringComparison.Ordinal) && value.Contains('=', StringComparison.Ordinal)
-            ? [.. JaasText.ParseEntry(value).Options.SelectMany(static option => FilesIn(option.Key, option.Value))]
-        : [];
+    private static string[] FilesIn(string key, string value)
+    {
+        if (value.Length == 0)
+            return [];
+        if (key == "keyTab" || key.EndsWith("store.location", StringComparison.Ordinal))
+            return [value];
+        if (key.EndsWith(".url", StringComparison.Ordinal) && Uri.TryCreate(value, UriKind.Absolute, out Uri? url) && url.IsFile)
+            return [url.LocalPath];
+        if (key.EndsWith("sasl.jaas.config", StringComparison.Ordinal) && value.Contains('=', StringComparison.Ordinal))
+            return [.. JaasText.ParseEntry(value).Options.SelectMany(static option => FilesIn(option.Key, option.Value))];
+        return [];
+    }
 
     private static ConfigProblem[] Try(string key, Action check)
     {
@@ -172,11 +178,9 @@ internal sealed class ConnectorSettings
     {
         const string DeadLetters = "errors.deadletterqueue.topic.name",
             Group = "consumer.override.group.id";
-        (IReadOnlyList<string> topics, string pattern, string dead) = (
-            Values.GetList("topics"),
-            Values.GetString("topics.regex"),
-            Values.GetString(DeadLetters)
-        );
+        IReadOnlyList<string> topics = Values.GetList("topics");
+        string pattern = Values.GetString("topics.regex");
+        string dead = Values.GetString(DeadLetters);
         if (topics.Count > 0 == pattern.Length > 0)
         {
             yield return new("topics", "set exactly one of topics and topics.regex");

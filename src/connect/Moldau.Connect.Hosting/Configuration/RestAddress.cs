@@ -55,9 +55,9 @@ internal sealed partial class RestAddress
             ];
 
     private string AdvertisedHost =>
-        values.GetStringOrNull("rest.advertised.host.name") is { Length: > 0 } name ? name.Trim('[', ']')
-        : host is "0.0.0.0" or "::" ? Dns.GetHostName()
-        : host;
+        values.GetStringOrNull("rest.advertised.host.name") is { Length: > 0 } name ? name.Trim('[', ']') : ReachableHost;
+
+    private string ReachableHost => host is "0.0.0.0" or "::" ? Dns.GetHostName() : host;
 
     private string[] Names => [.. new[] { AdvertisedHost, Dns.GetHostName() }.Union(values.GetList("moldau.rest.host.names"))];
 

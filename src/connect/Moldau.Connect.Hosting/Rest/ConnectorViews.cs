@@ -39,7 +39,8 @@ internal sealed class ConnectorViews(Herder herder)
         JsonObject list = [];
         foreach (ConnectorEntry entry in all)
         {
-            JsonNode parts = list[entry.Name] = new JsonObject();
+            JsonObject parts = [];
+            list[entry.Name] = parts;
             if (expanded.Contains("status"))
                 parts["status"] = Status(entry, stored);
             if (expanded.Contains("info"))
@@ -125,7 +126,9 @@ internal sealed class ConnectorViews(Herder herder)
     private static JsonObject State(JobId job, JobStatus status)
     {
         JsonObject state = job.IsTask ? new() { ["id"] = job.Task } : [];
-        (state["state"], state["worker_id"], state["version"]) = (status.StateName, status.WorkerId, status.Version);
+        state["state"] = status.StateName;
+        state["worker_id"] = status.WorkerId;
+        state["version"] = status.Version;
         if (status.Trace is { } trace)
             state["trace"] = trace;
         if (status.Gauges is { } gauges)

@@ -183,11 +183,15 @@ internal sealed class RestApi : IAsyncDisposable
 
     private RestReply Health()
     {
-        (int code, string status, string message) =
-            !herder.Joined.IsCompletedSuccessfully ? (503, "starting", "Worker is still starting up. It has not joined its group yet.")
-            : herder.Assignment is null ? (500, "unhealthy", "Worker has lost contact with its group, and has stopped its tasks.")
-            : Worker.Configs.Follower.Silence > SilenceMax ? (500, "unhealthy", "Worker cannot read its config topic.")
-            : (200, "healthy", "Worker has completed startup and is ready to handle requests.");
-        return RestReply.Of(new JsonObject { ["status"] = status, ["message"] = message }, code);
+        if (!herder.Joined.IsCompletedSuccessfully)
+            return Reply(503, "starting", "Worker is still starting up. It has not joined its group yet.");
+        if (herder.Assignment is null)
+            return Reply(500, "unhealthy", "Worker has lost contact with its group, and has stopped its tasks.");
+        if (Worker.Configs.Follower.Silence > SilenceMax)
+            return Reply(500, "unhealthy", "Worker cannot read its config topic.");
+        return Reply(200, "healthy", "Worker has completed startup and is ready to handle requests.");
+
+        static RestReply Reply(int code, string status, string message) =>
+            RestReply.Of(new JsonObject { ["status"] = status, ["message"] = message }, code);
     }
 }

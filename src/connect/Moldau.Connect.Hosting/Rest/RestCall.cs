@@ -25,10 +25,12 @@ internal sealed record RestCall(HttpRequest Request, ReadOnlyMemory<byte> Body, 
 
     /// <summary>Returns the value of a boolean query parameter.</summary>
     /// <exception cref="PageException">It is no boolean.</exception>
-    public bool Flag(string name, bool otherwise = false) =>
-        Parameters(Request, name).LastOrDefault() is not { } text ? otherwise
-        : bool.TryParse(text, out bool flag) ? flag
-        : throw new PageException(400, $"{name}={text}: expected true or false");
+    public bool Flag(string name, bool otherwise = false)
+    {
+        if (Parameters(Request, name).LastOrDefault() is not { } text)
+            return otherwise;
+        return bool.TryParse(text, out bool flag) ? flag : throw new PageException(400, $"{name}={text}: expected true or false");
+    }
 
     /// <summary>Returns the body.</summary>
     /// <exception cref="PageException">It is no JSON object.</exception>

@@ -124,7 +124,8 @@ internal sealed class Herder
     private void Take(Assignment next)
     {
         handedOver = [.. next.Moving.Intersect(reported)];
-        (assignment, hasAskedForRebalance) = (next, false);
+        assignment = next;
+        hasAskedForRebalance = false;
         Rebalances++;
         Worker.Logger.Assigned(next.Generation, next.Members.Count, next.Own.Jobs.Count);
         if (next.Members.Count(each => each.Id == Worker.Id) > 1)
@@ -177,9 +178,14 @@ internal sealed class Herder
         foreach (JobRunner runner in runners.Values)
         {
             if (!wanted.Contains(runner.Id) || IsOutdated(runner, config.Find(runner.Id.Connector)!))
+            {
                 runner.Stop(member.Wake);
+            }
             else
-                (runner.IsPaused, runner.Revision) = (config.Find(runner.Id.Connector)!.Target == TargetState.Paused, config.Revision);
+            {
+                runner.IsPaused = config.Find(runner.Id.Connector)!.Target == TargetState.Paused;
+                runner.Revision = config.Revision;
+            }
         }
 
         JobId[] ended =
@@ -214,11 +220,11 @@ internal sealed class Herder
             return null;
         Uuid before = configTopic;
         configTopic = Worker.Configs.Follower.View!.TopicId;
-        return configTopic != before ? "the config topic was replaced"
-            : handedOver.Count > 0 && !handedOver.Any(runners.ContainsKey) ? "jobs have stopped, and can move"
-            : config.Revision > last.Revision
-            && !config.Jobs.SetEquals(last.Members.SelectMany(static each => each.Jobs).Concat(last.Moving))
-                ? "connectors or tasks have changed"
-            : null;
+        if (configTopic != before)
+            return "the config topic was replaced";
+        if (handedOver.Count > 0 && !handedOver.Any(runners.ContainsKey))
+            return "jobs have stopped, and can move";
+        IEnumerable<JobId> assigned = last.Members.SelectMany(static each => each.Jobs).Concat(last.Moving);
+        return config.Revision > last.Revision && !config.Jobs.SetEquals(assigned) ? "connectors or tasks have changed" : null;
     }
 }

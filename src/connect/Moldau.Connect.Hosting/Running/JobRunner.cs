@@ -39,7 +39,10 @@ internal sealed class JobRunner
     /// <param name="isRestart">Whether the job has run here just before.</param>
     public JobRunner(Herder herder, JobId id, ConfigState config, bool isRestart)
     {
-        (this.herder, Id, Entry, Revision) = (herder, id, config.Find(id.Connector)!, config.Revision);
+        this.herder = herder;
+        Id = id;
+        Entry = config.Find(id.Connector)!;
+        Revision = config.Revision;
         Context = new JobContext(Worker, id);
         Skips = new(Context);
         isPaused = Entry.Target == TargetState.Paused;
@@ -167,7 +170,8 @@ internal sealed class JobRunner
     {
         TimeSpan pause = new Backoff(Worker.Scheduler, FirstPause, longestPause).After(failures++);
         attemptAt = Worker.Time.GetTimestamp() + (long)(pause.TotalSeconds * Worker.Time.TimestampFrequency);
-        string cause = LastCause = Context.Describe(failure);
+        string cause = Context.Describe(failure);
+        LastCause = cause;
         Counters.Retries++;
         Context.Retrying(pause.TotalSeconds, cause);
         Report(JobState.Restarting, $"Retrying: {cause}");
@@ -237,11 +241,12 @@ internal sealed class JobRunner
             await Worker.Scheduler.Delay(Tick, Stopping);
         }
 
-        await (
-            !Id.IsTask ? new ConnectorLoop(this).RunAsync()
-            : Settings.IsSource ? SourceLoop.RunAsync(this)
-            : SinkLoop.RunAsync(this)
-        );
+        if (!Id.IsTask)
+            await new ConnectorLoop(this).RunAsync();
+        else if (Settings.IsSource)
+            await SourceLoop.RunAsync(this);
+        else
+            await SinkLoop.RunAsync(this);
     }
 
     private async Task StopAsync()

@@ -29,7 +29,9 @@ internal sealed class RecordCodec : IDisposable
     public RecordCodec(ConnectorSettings settings)
     {
         transformations = settings.CreateTransformations();
-        (keys, values, headers) = (Create(ConverterRoles.Key), Create(ConverterRoles.Value), Create(ConverterRoles.Header));
+        keys = Create(ConverterRoles.Key);
+        values = Create(ConverterRoles.Value);
+        headers = Create(ConverterRoles.Header);
 
         (Converter, Stage) Create(ConverterRoles role)
         {

@@ -49,10 +49,8 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
             boundary == Boundary.Interval && values.IsSet(Interval)
                 ? TimeSpan.FromMilliseconds(values.GetInt(Interval))
                 : job.Worker.Config.CommitInterval;
-        writer =
-            boundary == Boundary.None
-                ? new AtLeastOnceWriter(job, offsets, errors)
-                : new ExactlyOnceWriter(job, offsets, boundary == Boundary.Interval ? interval : TimeSpan.Zero);
+        TimeSpan openTime = boundary == Boundary.Interval ? interval : TimeSpan.Zero;
+        writer = boundary == Boundary.None ? new AtLeastOnceWriter(job, offsets, errors) : new ExactlyOnceWriter(job, offsets, openTime);
     }
 
     // What ends a transaction. Without transactions, offsets are committed at an interval too.
@@ -284,7 +282,11 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         if (lastPosition?.Partition == partition)
             return lastPosition;
         if (!positions.TryGetValue(partition, out lastPosition))
-            positions[partition] = lastPosition = new Position();
+        {
+            lastPosition = new Position();
+            positions[partition] = lastPosition;
+        }
+
         lastPosition.Partition = partition;
         return lastPosition;
     }

@@ -36,11 +36,14 @@ internal sealed class StatusPublisher(Herder herder)
     }
 
     /// <summary>Returns the status of a job. That of a worker which has left the group says nothing about the present.</summary>
-    public JobStatus StatusOf(JobId job, StatusState stored) =>
-        herder.Runners.TryGetValue(job, out JobRunner? local) ? StatusOf(local)
-        : !stored.Jobs.TryGetValue(job, out JobStatus? status) ? new JobStatus(JobState.Unassigned, "")
-        : IsOfOtherMember(job, status) ? status
-        : new JobStatus(JobState.Unassigned, status.WorkerId, Version: status.Version);
+    public JobStatus StatusOf(JobId job, StatusState stored)
+    {
+        if (herder.Runners.TryGetValue(job, out JobRunner? local))
+            return StatusOf(local);
+        if (!stored.Jobs.TryGetValue(job, out JobStatus? status))
+            return new JobStatus(JobState.Unassigned, "");
+        return IsOfOtherMember(job, status) ? status : new JobStatus(JobState.Unassigned, status.WorkerId, Version: status.Version);
+    }
 
     /// <summary>Returns the tasks of a connector that a worker has not finished stopping, or still runs.</summary>
     public IEnumerable<JobId> LiveTasksOf(string connector, StatusState stored) =>
@@ -110,15 +113,19 @@ internal sealed class StatusPublisher(Herder herder)
 
     private List<ProducerRecord> FindChanges(Assignment assignment, KeyValuePair<ActiveTopic, int>[] topics, bool isLast, bool isTrial)
     {
-        (StatusState stored, ConfigState config, StatusLog log) = (Worker.Statuses.State, Worker.Configs.State, Worker.StatusRecords);
+        StatusState stored = Worker.Statuses.State;
+        ConfigState config = Worker.Configs.State;
+        StatusLog log = Worker.StatusRecords;
         IReadOnlyDictionary<JobId, JobRunner> runners = herder.Runners;
         bool areGaugesDue = Worker.Time.GetElapsedTime(gaugesAt) >= GaugeInterval;
         List<ProducerRecord> records = [];
         foreach (JobRunner runner in runners.Values)
         {
-            (JobStatus status, JobStatus? was) = (StatusOf(runner), stored.Jobs.GetValueOrDefault(runner.Id));
+            JobStatus status = StatusOf(runner);
+            JobStatus? was = stored.Jobs.GetValueOrDefault(runner.Id);
             bool isOwn = runner.Stopped is null || was?.WorkerId == Worker.Id;
-            if (isOwn && was != (areGaugesDue || was?.Gauges is null ? status : status with { Gauges = was.Gauges }))
+            JobStatus compared = areGaugesDue || was?.Gauges is null ? status : status with { Gauges = was.Gauges };
+            if (isOwn && was != compared)
                 records.Add(log.Status(runner.Id, status, assignment.Generation));
         }
 

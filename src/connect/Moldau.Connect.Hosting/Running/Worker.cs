@@ -18,7 +18,11 @@ internal sealed class Worker : IAsyncDisposable
 
     public Worker(WorkerConfig config, ConnectPlugins plugins, (string Id, string Url) address, IScheduler scheduler, LogLevels loggers)
     {
-        (Config, Plugins, (Id, Url), Scheduler, Loggers) = (config, plugins, address, scheduler, loggers);
+        Config = config;
+        Plugins = plugins;
+        (Id, Url) = address;
+        Scheduler = scheduler;
+        Loggers = loggers;
         Logger = loggers.CreateLogger("Moldau.Connect");
         Client = Connect(config.Values.IsSet("client.id") ? config.Client : config.Client with { ClientId = $"connect-{Id}" });
         Producer = new Producer(Client, StateProducer);

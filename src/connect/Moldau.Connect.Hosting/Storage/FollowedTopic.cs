@@ -15,7 +15,8 @@ internal sealed class FollowedTopic<TState> : IAsyncDisposable
 
     public FollowedTopic(InternalTopic<TState> log, IScheduler scheduler, ILogger logger)
     {
-        (this.log, this.scheduler) = (log, scheduler);
+        this.log = log;
+        this.scheduler = scheduler;
         Follower = new TopicFollower<TState>(log, Limits.ReadTime, scheduler, logger);
     }
 

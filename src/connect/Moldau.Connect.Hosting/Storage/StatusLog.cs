@@ -117,10 +117,11 @@ internal sealed class StatusLog(KafkaClient client, NewTopic topic, ILogger logg
             return null;
         }
 
-        JobId? job =
-            key.StartsWith(ConnectorKey, StringComparison.Ordinal) ? new JobId(key[ConnectorKey.Length..])
-            : key.StartsWith(TaskKey, StringComparison.Ordinal) ? JobId.ParseTask(key[TaskKey.Length..])
-            : null;
+        JobId? job = null;
+        if (key.StartsWith(ConnectorKey, StringComparison.Ordinal))
+            job = new JobId(key[ConnectorKey.Length..]);
+        else if (key.StartsWith(TaskKey, StringComparison.Ordinal))
+            job = JobId.ParseTask(key[TaskKey.Length..]);
         if (job is null)
             return "its key is unknown";
         try

@@ -17,7 +17,8 @@ internal sealed class CopyReader(Stream stream) : IAsyncDisposable
             if (start > 0)
             {
                 buffer.AsSpan(start..end).CopyTo(buffer);
-                (start, end) = (0, end - start);
+                end -= start;
+                start = 0;
             }
             if (end == buffer.Length)
                 Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, Array.MaxLength));

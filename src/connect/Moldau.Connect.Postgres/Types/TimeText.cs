@@ -77,7 +77,8 @@ internal static class TimeText
 
     private static long ReadNumber(ref ReadOnlySpan<byte> text)
     {
-        (long number, int length) = (0, 0);
+        long number = 0;
+        int length = 0;
         for (; length < text.Length && (uint)(text[length] - '0') <= 9; length++)
             number = (number * 10) + (text[length] - '0');
         text = length > 0 ? text[length..] : throw new FormatException();
@@ -111,17 +112,16 @@ internal static class TimeText
     {
         long cycles = FloorDivide(days + EpochDayNumber, DaysPerCycle);
         (int yearOfCycle, int month, int day) = DateOnly.FromDayNumber((int)(days + EpochDayNumber - (cycles * DaysPerCycle)));
-        (long year, int length) = (yearOfCycle + (cycles * 400), 0);
+        long year = yearOfCycle + (cycles * 400);
+        int length = 0;
         int width = Math.Abs(year) > 9999 ? (int)Math.Log10(Math.Abs(year)) + 1 : 4;
-        Write(
-            text,
-            ref length,
-            year < 0 ? '-'
-                : year > 9999 ? '+'
-                : null,
-            Math.Abs(year),
-            width
-        );
+        char? sign = year switch
+        {
+            < 0 => '-',
+            > 9999 => '+',
+            _ => null,
+        };
+        Write(text, ref length, sign, Math.Abs(year), width);
         Write(text, ref length, '-', month, 2);
         Write(text, ref length, '-', day, 2);
         return length;

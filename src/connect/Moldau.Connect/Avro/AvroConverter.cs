@@ -175,7 +175,8 @@ internal sealed class AvroConverter : Converter
         // Bytes at the top are written without their length.
         protected override void Write(SchemaAndValue value, ParsedSchema schema, IBufferWriter<byte> target)
         {
-            (AvroSchema own, AvroSchema registered) = (written.Get(value.Schema!).Schema, ((ParsedAvroSchema)schema).Schema);
+            AvroSchema own = written.Get(value.Schema!).Schema;
+            AvroSchema registered = ((ParsedAvroSchema)schema).Schema;
             object? datum = values.ToAvro(value.Schema!, own, value.Value);
             if (datum is byte[] bytes && registered.Type == AvroType.Bytes)
                 target.Write(bytes);

@@ -69,15 +69,14 @@ internal sealed class AvroOptions(ConnectConfig config)
     {
         if (!scrubsNames)
             return name;
-        string scrubbed = string.Concat(
-            Encoding
-                .UTF8.GetBytes(name)
-                .Select(static unit =>
-                    char.IsAsciiLetterOrDigit((char)unit) ? $"{(char)unit}"
-                    : "_.-* "u8.Contains(unit) ? "_"
-                    : $"_{unit:X2}"
-                )
-        );
+        string scrubbed = string.Concat(Encoding.UTF8.GetBytes(name).Select(ScrubByte));
         return name is [var first, ..] && (char.IsAsciiLetter(first) || first == '_') ? scrubbed : "x" + scrubbed;
+    }
+
+    private static string ScrubByte(byte unit)
+    {
+        if (char.IsAsciiLetterOrDigit((char)unit))
+            return $"{(char)unit}";
+        return "_.-* "u8.Contains(unit) ? "_" : $"_{unit:X2}";
     }
 }

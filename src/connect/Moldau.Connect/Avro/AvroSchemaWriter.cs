@@ -56,11 +56,10 @@ internal sealed class AvroSchemaWriter
             return;
         }
         output.Raw('[');
-        foreach (
-            Schema? branch in !schema.IsOptional ? branches
-            : HasDefault(schema) ? [.. branches, null]
-            : [null, .. branches]
-        )
+        IEnumerable<Schema?> ordered = branches;
+        if (schema.IsOptional)
+            ordered = HasDefault(schema) ? ordered.Append(null) : ordered.Prepend(null);
+        foreach (Schema? branch in ordered)
         {
             output.Separate();
             if (branch is null)

@@ -15,9 +15,14 @@ public sealed class ConfigDef
     /// <summary>Returns a check that a number lies within bounds.</summary>
     public static Func<object, string?> Between(long min, long max = long.MaxValue) =>
         value =>
-            Convert.ToInt64(value, null) is var number && number >= min && number <= max ? null
-            : max == long.MaxValue ? FormattableString.Invariant($"must be at least {min}")
-            : FormattableString.Invariant($"must lie between {min} and {max}");
+        {
+            long number = Convert.ToInt64(value, null);
+            if (number >= min && number <= max)
+                return null;
+            return max == long.MaxValue
+                ? FormattableString.Invariant($"must be at least {min}")
+                : FormattableString.Invariant($"must lie between {min} and {max}");
+        };
 
     /// <summary>Declares a key, in place of an earlier one with its name, and returns this instance.</summary>
     public ConfigDef Define(ConfigKey key)

@@ -6,8 +6,11 @@ public sealed class ConnectConfig
 {
     private readonly Dictionary<string, object?> values;
 
-    internal ConnectConfig(IReadOnlyDictionary<string, string> originals, Dictionary<string, object?> values) =>
-        (Originals, this.values) = (originals, values);
+    internal ConnectConfig(IReadOnlyDictionary<string, string> originals, Dictionary<string, object?> values)
+    {
+        Originals = originals;
+        this.values = values;
+    }
 
     /// <summary>Gets all keys and values as they were given, also those that are not declared. They include secrets.</summary>
     public IReadOnlyDictionary<string, string> Originals { get; }

@@ -30,15 +30,21 @@ internal ref struct HeaderTextParser(ReadOnlySpan<char> text)
     }
 
     // These methods return null if the text is not what they read.
-    private SchemaAndValue? ReadValue(int depth) =>
-        depth > DepthMax ? null
-        : Take('"') ? ReadQuoted()
-        : Take('[') ? ReadArray(depth + 1)
-        : Take('{') ? ReadMap(depth + 1)
-        : ReadTime("0000-00-00T00:00:00.000Z", HeaderText.Timestamp, Schema.Timestamp)
+    private SchemaAndValue? ReadValue(int depth)
+    {
+        if (depth > DepthMax)
+            return null;
+        if (Take('"'))
+            return ReadQuoted();
+        if (Take('['))
+            return ReadArray(depth + 1);
+        if (Take('{'))
+            return ReadMap(depth + 1);
+        return ReadTime("0000-00-00T00:00:00.000Z", HeaderText.Timestamp, Schema.Timestamp)
             ?? ReadTime("00:00:00.000Z", HeaderText.Time, Schema.Time)
             ?? ReadTime("0000-00-00", HeaderText.Date, Schema.Date)
             ?? ReadWord();
+    }
 
     // Kafka keeps the backslashes.
     private SchemaAndValue? ReadQuoted()
@@ -82,7 +88,8 @@ internal ref struct HeaderTextParser(ReadOnlySpan<char> text)
             keys.Add(key);
             values.Add(value);
         }
-        ((Schema? keySchema, object?[] alignedKeys), (Schema? valueSchema, object?[] alignedValues)) = (Align(keys), Align(values));
+        (Schema? keySchema, object?[] alignedKeys) = Align(keys);
+        (Schema? valueSchema, object?[] alignedValues) = Align(values);
         OrderedDictionary<object, object?> map = JavaMap.Linked();
         for (int i = 0; i < keys.Count; i++)
             map[alignedKeys[i]!] = alignedValues[i];
@@ -119,17 +126,21 @@ internal ref struct HeaderTextParser(ReadOnlySpan<char> text)
     {
         if (Math.Abs((long)number.Scale) < 100 && number.WithScale(0).WithScale(number.Scale) == number && number.Truncate() is var whole)
         {
+            if (whole.GetBitLength() < 8)
+                return new(Schema.Int8, (sbyte)whole);
+            if (whole.GetBitLength() < 16)
+                return new(Schema.Int16, (short)whole);
             if (whole.GetBitLength() < 32)
-                return whole.GetBitLength() < 8 ? new(Schema.Int8, (sbyte)whole)
-                    : whole.GetBitLength() < 16 ? new(Schema.Int16, (short)whole)
-                    : new(Schema.Int32, (int)whole);
+                return new(Schema.Int32, (int)whole);
             if (whole.GetBitLength() < 64)
                 return new(Schema.Int64, (long)whole);
         }
         float single = float.Parse(number.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture);
-        return number.Scale != 0 && float.IsFinite(single) ? new(Schema.Float32, single)
-            : number.Scale != 0 && double.IsFinite(number.ToDouble()) ? new(Schema.Float64, number.ToDouble())
-            : new(Schema.Decimal(number.Scale), number);
+        if (number.Scale != 0 && float.IsFinite(single))
+            return new(Schema.Float32, single);
+        if (number.Scale != 0 && double.IsFinite(number.ToDouble()))
+            return new(Schema.Float64, number.ToDouble());
+        return new(Schema.Decimal(number.Scale), number);
     }
 
     // Numbers take the widest of their types. Other values have a common schema only if they agree.
@@ -141,10 +152,8 @@ internal ref struct HeaderTextParser(ReadOnlySpan<char> text)
         ];
         bool areNumbers =
             schemas.Length > 1 && schemas.All(static schema => schema is { Type: <= DataType.Float64, Logical: LogicalType.None });
-        Schema? common =
-            areNumbers ? schemas.MaxBy(static schema => schema!.Type)
-            : schemas is [var only] ? only
-            : null;
+        Schema? only = schemas.Length == 1 ? schemas[0] : null;
+        Schema? common = areNumbers ? schemas.MaxBy(static schema => schema!.Type) : only;
         object?[] values =
         [
             .. elements.Select(element =>

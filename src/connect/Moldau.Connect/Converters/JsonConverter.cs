@@ -153,7 +153,8 @@ internal sealed class JsonConverter : Converter
         {
             if (readSchemas.Count >= cacheSize)
                 readSchemas.Clear();
-            readSchemas[key] = schema = reader.ReadSchema(described);
+            schema = reader.ReadSchema(described);
+            readSchemas[key] = schema;
         }
         lastRead = (key, schema);
         return schema;

@@ -3,7 +3,12 @@ namespace Moldau.Connect.Data;
 /// <summary>Represents a field of a struct's schema.</summary>
 public sealed class Field
 {
-    internal Field(string name, int index, Schema schema) => (Name, Index, Schema) = (name, index, schema);
+    internal Field(string name, int index, Schema schema)
+    {
+        Name = name;
+        Index = index;
+        Schema = schema;
+    }
 
     /// <summary>Gets the name.</summary>
     public string Name { get; }

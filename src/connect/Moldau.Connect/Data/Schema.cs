@@ -23,7 +23,9 @@ public sealed record Schema
 
     private Schema(DataType type, Schema? keySchema = null, Schema? valueSchema = null)
     {
-        (Type, KeySchema, ValueSchema) = (type, keySchema, valueSchema);
+        Type = type;
+        KeySchema = keySchema;
+        ValueSchema = valueSchema;
         shapeHash = HashCode.Combine(type, keySchema, valueSchema);
     }
 

@@ -17,7 +17,8 @@ public sealed class Struct : IEquatable<Struct>
         if (schema.Type != DataType.Struct)
             throw new DataException($"{schema} is not the schema of a struct");
         ArgumentOutOfRangeException.ThrowIfNotEqual(values.Length, schema.Fields.Count);
-        (Schema, this.values) = (schema, values);
+        Schema = schema;
+        this.values = values;
     }
 
     /// <summary>Gets the schema.</summary>

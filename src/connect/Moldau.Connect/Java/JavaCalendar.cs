@@ -20,13 +20,15 @@ internal static class JavaCalendar
         {
             (long era, long dayOfEra) = Divide(days + GregorianOrigin, 146_097);
             long yearOfEra = (dayOfEra - (dayOfEra / 1460) + (dayOfEra / 36_524) - (dayOfEra / 146_096)) / 365;
-            (year, dayOfYear) = ((era * 400) + yearOfEra, dayOfEra - ((365 * yearOfEra) + (yearOfEra / 4) - (yearOfEra / 100)));
+            year = (era * 400) + yearOfEra;
+            dayOfYear = dayOfEra - ((365 * yearOfEra) + (yearOfEra / 4) - (yearOfEra / 100));
         }
         else
         {
             (long cycle, long dayOfCycle) = Divide(days + JulianOrigin, 1461);
             long yearOfCycle = Math.Min(dayOfCycle / 365, 3);
-            (year, dayOfYear) = ((cycle * 4) + yearOfCycle, dayOfCycle - (365 * yearOfCycle));
+            year = (cycle * 4) + yearOfCycle;
+            dayOfYear = dayOfCycle - (365 * yearOfCycle);
         }
         int fromMarch = (int)(((5 * dayOfYear) + 2) / 153);
         int day = (int)dayOfYear - (((153 * fromMarch) + 2) / 5) + 1;

@@ -37,7 +37,8 @@ public sealed class JavaRegex
             _ = new JavaPatternParser(pattern, steps).Parse();
             scanner = new(pattern, steps) { Flags = ignoresCase ? "i" : "" };
             string translated = ReadSequence();
-            (whole, part) = (new($@"\A(?:{translated})\z", default, MatchTimeMax), new(translated, default, MatchTimeMax));
+            whole = new($@"\A(?:{translated})\z", default, MatchTimeMax);
+            part = new(translated, default, MatchTimeMax);
         }
         catch (Exception invalid) when (invalid is SchemaException or ArgumentException)
         {

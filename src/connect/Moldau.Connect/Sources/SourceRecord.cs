@@ -16,7 +16,11 @@ public sealed record SourceRecord : ConnectRecord
         IReadOnlyDictionary<string, object?>? sourceOffset,
         string topic
     )
-        : base(topic) => (SourcePartition, SourceOffset) = (sourcePartition, sourceOffset);
+        : base(topic)
+    {
+        SourcePartition = sourcePartition;
+        SourceOffset = sourceOffset;
+    }
 
     /// <summary>Gets what was read, such as a file or a database.</summary>
     public IReadOnlyDictionary<string, object?> SourcePartition { get; }

@@ -36,7 +36,9 @@ internal sealed class Cast
 
     public Cast(ConnectConfig config)
     {
-        (read, schemas, fields) = (config.FieldReader(), new(CastSchema), JavaMap.Linked());
+        read = config.FieldReader();
+        schemas = new(CastSchema);
+        fields = JavaMap.Linked();
         IReadOnlyList<string> spec = config.GetList("spec");
         foreach (string entry in spec)
         {

@@ -49,9 +49,9 @@ internal sealed class FieldPath(string text, bool isNested)
             while (end < path.Length && !(path[end] == '.' && (!isQuoted || IsClosed(path[start..end]))))
                 end++;
             string step = path[start..end];
-            yield return !isQuoted ? step
-            : IsClosed(step) ? step[1..^1].Replace("\\`.", "`.", StringComparison.Ordinal)
-            : throw new ConfigException(Syntax, $"a backtick of '{path}' is not closed");
+            if (isQuoted && !IsClosed(step))
+                throw new ConfigException(Syntax, $"a backtick of '{path}' is not closed");
+            yield return isQuoted ? step[1..^1].Replace("\\`.", "`.", StringComparison.Ordinal) : step;
         }
 
         static bool IsClosed(string step) => step is [_, .., '`'] and not [.., '\\', '`'];

@@ -31,7 +31,8 @@ internal static class FieldSelection
 
     public static DataChange ExtractField(ConnectConfig config)
     {
-        (FieldPath path, Func<Struct, Field, object?> read) = (FieldPath.Of(config.GetString("field"), config), config.FieldReader());
+        FieldPath path = FieldPath.Of(config.GetString("field"), config);
+        Func<Struct, Field, object?> read = config.FieldReader();
         return (data, _) => new(data.Schema is null ? null : path.SchemaIn(data.Schema), path.ValueIn(data, read));
     }
 

@@ -41,7 +41,8 @@ internal static class HeaderTransforms
 
     public static Transformation HeaderFrom(ConnectConfig config, bool isKey)
     {
-        (IReadOnlyList<string> names, IReadOnlyList<string> keys) = (config.GetList("fields"), config.GetList("headers"));
+        IReadOnlyList<string> names = config.GetList("fields");
+        IReadOnlyList<string> keys = config.GetList("headers");
         if (names.Count != keys.Count)
             throw new ConfigException("headers", $"needs one key for each of the {names.Count} fields");
         Func<Struct, Field, object?> read = config.FieldReader();

@@ -59,7 +59,8 @@ internal sealed class InsertField
         if (data.Schema is null)
             return new(null, JavaMap.Copy(Transforming.AsMap(data.Value), copy => AddTo(copy, record)));
         Struct content = Transforming.AsStruct(data.Value);
-        (Schema schema, IReadOnlyList<Field> own) = (schemas.Get(content.Schema), content.Schema.Fields);
+        Schema schema = schemas.Get(content.Schema);
+        IReadOnlyList<Field> own = content.Schema.Fields;
         return new(
             schema,
             Transforming.Fill(schema, field =>

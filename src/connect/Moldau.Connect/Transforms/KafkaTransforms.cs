@@ -75,10 +75,8 @@ internal static class KafkaTransforms
 
     private static DataChange SetSchemaMetadata(ConnectConfig config)
     {
-        (string? name, int? version) = (
-            config.GetStringOrNull("schema.name"),
-            config.IsSet("schema.version") ? config.GetInt("schema.version") : null
-        );
+        string? name = config.GetStringOrNull("schema.name");
+        int? version = config.IsSet("schema.version") ? config.GetInt("schema.version") : null;
         if (name is null && version is null)
             throw new ConfigException("schema.name", "set this key, or schema.version");
         Func<Struct, Field, object?> read = config.FieldReader();

@@ -23,7 +23,8 @@ internal static class Routers
 
     public static Transformation RegexRouter(ConnectConfig config)
     {
-        (JavaRegex regex, string replacement) = (new(config.GetString("regex")), config.GetString("replacement"));
+        JavaRegex regex = new(config.GetString("regex"));
+        string replacement = config.GetString("replacement");
         if (regex.CheckReplacement(replacement) is { } problem)
             throw new ConfigException("replacement", problem);
         (string? From, string To) last = (null, "");
@@ -37,7 +38,8 @@ internal static class Routers
 
     public static Transformation TimestampRouter(ConnectConfig config)
     {
-        (string format, JavaDatePattern pattern) = (config.GetString("topic.format"), new(config.GetString("timestamp.format")));
+        string format = config.GetString("topic.format");
+        JavaDatePattern pattern = new(config.GetString("timestamp.format"));
         return record =>
         {
             string time = pattern.Format(new Instant(record.TimestampMs ?? throw new DataException("the record has no timestamp")));

@@ -42,7 +42,9 @@ internal sealed class TimestampConverter
 
     public TimestampConverter(ConnectConfig config)
     {
-        (name, read, schemas) = (config.GetString("field"), config.FieldReader(), new(ConvertSchema));
+        name = config.GetString("field");
+        read = config.FieldReader();
+        schemas = new(ConvertSchema);
         format = config.GetString("format") is { Length: > 0 } pattern ? new(pattern) : null;
         target = config.GetString("target.type") switch
         {

@@ -53,7 +53,8 @@ public sealed class TransformationChain
 
         Stage CreateStage(string prefix)
         {
-            (string? name, bool isNegated) = (parsed.GetStringOrNull(prefix + "predicate"), parsed.GetBoolean(prefix + "negate"));
+            string? name = parsed.GetStringOrNull(prefix + "predicate");
+            bool isNegated = parsed.GetBoolean(prefix + "negate");
             if (string.IsNullOrEmpty(name) && parsed.IsSet(prefix + "negate"))
                 throw new ConfigException(prefix + "negate", $"needs {prefix}predicate");
             if (!string.IsNullOrEmpty(name) && !predicates.ContainsKey(name))

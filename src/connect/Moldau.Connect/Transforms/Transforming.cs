@@ -21,9 +21,9 @@ internal static class Transforming
     {
         if (config.GetBoolean(ReplaceNull))
             return static (content, field) => content.Get(field);
-        return config.IsSet(ReplaceNull)
-            ? static (content, field) => content.Values[field.Index]
-            : static (content, field) => field.Schema.IsOptional ? content.Values[field.Index] : content.Get(field);
+        if (config.IsSet(ReplaceNull))
+            return static (content, field) => content.Values[field.Index];
+        return static (content, field) => field.Schema.IsOptional ? content.Values[field.Index] : content.Get(field);
     }
 
     public static SchemaAndValue Part(this ConnectRecord record, bool isKey) =>
@@ -60,15 +60,18 @@ internal static class Transforming
         object?[] values = new object?[schema.Fields.Count];
         foreach (Field field in schema.FieldSpan)
         {
-            object? value = values[field.Index] = valueOf(field);
+            object? value = valueOf(field);
+            values[field.Index] = value;
             if (value is null ? !field.Schema.IsOptional : !SchemaCheck.Fits(field.Schema, value))
                 throw SchemaCheck.Mismatch(field.Schema, value, $"the field '{field.Name}'");
         }
         return new(schema, values);
     }
 
-    public static string Describe(object? value) =>
-        value is null ? "null; a predicate RecordIsTombstone with negate=true skips tombstones"
-        : SchemaCheck.TypeOf(value) is { } type ? Schema.TypeName(type)
-        : value.GetType().Name;
+    public static string Describe(object? value)
+    {
+        if (value is null)
+            return "null; a predicate RecordIsTombstone with negate=true skips tombstones";
+        return SchemaCheck.TypeOf(value) is { } type ? Schema.TypeName(type) : value.GetType().Name;
+    }
 }

@@ -34,7 +34,8 @@ internal sealed class ConnectApi : IDisposable
             throw new UsageException(
                 "expected the address of a Connect worker, such as http://127.0.0.1:8083 or https://USER:PASSWORD@connect.example"
             );
-        (Address, Time) = ($"{url.Scheme}://{url.Authority}{url.AbsolutePath.TrimEnd('/')}", time);
+        Address = $"{url.Scheme}://{url.Authority}{url.AbsolutePath.TrimEnd('/')}";
+        Time = time;
         http = new(handler ?? new SocketsHttpHandler { AllowAutoRedirect = false })
         {
             Timeout = timeout,

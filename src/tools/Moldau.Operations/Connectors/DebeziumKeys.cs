@@ -92,7 +92,8 @@ internal sealed class DebeziumKeys(Dictionary<string, string> config, PluginVers
 
     private void KeepDeletes(string prefix)
     {
-        (string? mode, string? drops) = (Word(prefix + "delete.handling.mode"), Word(prefix + "drop.tombstones"));
+        string? mode = Word(prefix + "delete.handling.mode");
+        string? drops = Word(prefix + "drop.tombstones");
         bool hasKeys = mode is not null || drops is not null;
         if (config.ContainsKey(prefix + DeleteMode))
             return;
@@ -102,7 +103,10 @@ internal sealed class DebeziumKeys(Dictionary<string, string> config, PluginVers
                 config[prefix + DeleteMode] = "tombstone";
         }
         else if (next.IsMoldau && !hasKeys)
-            (config[prefix + "delete.handling.mode"], config[prefix + "drop.tombstones"]) = ("drop", "true");
+        {
+            config[prefix + "delete.handling.mode"] = "drop";
+            config[prefix + "drop.tombstones"] = "true";
+        }
         else if (!next.IsMoldau && !next.IsBefore(3, 2))
         {
             config[prefix + DeleteMode] = (mode, drops == "false") switch
