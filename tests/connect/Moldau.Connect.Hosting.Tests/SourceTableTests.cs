@@ -95,10 +95,27 @@ public sealed class SourceTableTests
             "predicates.p.pattern=dropped"
         );
 
-        string? why = await (await started.Task).WhyUndeliverableAsync(Record(1, "truncation", topic), Scene.Cancellation);
+        RecordDestination found = await (await started.Task).FindDestinationAsync(Record(1, "truncation", topic), Scene.Cancellation);
 
-        Assert.Equal(cause is null, why is null);
-        Assert.Contains(cause ?? "", why ?? "", StringComparison.Ordinal);
+        Assert.Equal(cause is null, found.Obstacle is null);
+        Assert.Contains(cause ?? "", found.Obstacle ?? "", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("existing", "errors.tolerance=none", 3)]
+    [InlineData("later", "topic.creation.default.partitions=4", 4)]
+    [InlineData("later", "errors.tolerance=none", 1)]
+    public async Task A_task_learns_how_many_partitions_the_topic_of_a_record_has_or_will_have(string topic, string setting, int expected)
+    {
+        await using Scene scene = await Scene.StartAsync();
+        await scene.Kafka.Client.Admin.Topics.CreateAsync([new("existing", 3, 1)], cancellation: Scene.Cancellation);
+        TaskCompletionSource<ISourceTaskContext> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        scene.Source.OnStart = (_, context) => started.SetResult(context);
+        await scene.RunAsync("s", Scripted, setting);
+
+        RecordDestination found = await (await started.Task).FindDestinationAsync(Record(1, "truncation", topic), Scene.Cancellation);
+
+        Assert.Equal(expected, found.Partitions);
     }
 
     [Fact]

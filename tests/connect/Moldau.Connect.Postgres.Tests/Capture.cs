@@ -36,6 +36,8 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
 
     public TimeProvider Time { get; set; } = new SkippingTime();
 
+    public int TopicPartitions { get; set; } = 1;
+
     public ConcurrentQueue<string> Warnings { get; } = new();
 
     public SourceTaskDriver? Driver { get; private set; }
@@ -116,6 +118,7 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
             Logger = this,
             Time = Time,
             ConfigRevision = configRevision,
+            TopicPartitions = TopicPartitions,
         };
 
     /// <summary>Ends the running task as a crash does, and starts one with the present keys, from the committed offset.</summary>
@@ -182,6 +185,23 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
     /// <summary>Returns why a table is incomplete.</summary>
     public string CauseOf(string table) =>
         Assert.Single(Driver!.Tables, each => each.Name == table && each.State == TableState.Incomplete).Cause!;
+
+    /// <summary>Polls until the status of a table has a text in its cause, and returns the records.</summary>
+    public async Task<List<SourceRecord>> PollUntilCauseAsync(string text)
+    {
+        List<SourceRecord> records = [];
+        while (!Driver!.Tables.Any(table => table.Cause?.Contains(text, StringComparison.Ordinal) == true))
+            records.AddRange(await Driver.PollAsync(Token));
+        return records;
+    }
+
+    /// <summary>Makes the connector use a role without privileges on tables, beyond those of a statement with <c>ROLE_NAME</c>.</summary>
+    public async Task UseRoleAsync(string grants)
+    {
+        string role = $"role_{name}";
+        await SqlAsync($"CREATE ROLE {role} LOGIN REPLICATION", grants.Replace("ROLE_NAME", role, StringComparison.Ordinal));
+        With($"database.user={role}");
+    }
 
     /// <summary>Runs the statement that the cause of an incomplete table advises.</summary>
     public async Task FollowAdviceAsync(string table, string statement)

@@ -258,6 +258,42 @@ public sealed class TableStateTests(Servers servers)
         Assert.Contains(cause, capture.CauseOf("public.parts"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "t", "Incomplete")]
+    [InlineData("skipped.operations=t", "", "Streaming")]
+    public async Task A_truncation_in_one_of_several_partitions_of_a_topic_makes_its_table_incomplete(
+        string setting,
+        string sent,
+        string state
+    )
+    {
+        await using Capture capture = await servers.NewAsync(Items, setting);
+        capture.TopicPartitions = 3;
+        await capture.StartAsync();
+        await capture.SettleAsync();
+
+        await capture.SqlAsync("TRUNCATE items");
+        Assert.Equal(sent, await capture.SettleBriefAsync());
+        await capture.StartAsync();
+
+        Assert.Equal([$"public.items {state}"], capture.States);
+        Assert.Equal(sent == "t", capture.Warnings.Any(static warning => warning.Contains("3 partitions", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_locked_table_with_a_default_holds_up_neither_the_start_nor_the_stream()
+    {
+        await using Capture capture = await servers.NewAsync(Items + "CREATE TABLE busy (id int PRIMARY KEY, n int DEFAULT 7)");
+        await capture.StartAsync();
+        await capture.SettleAsync();
+        await capture.SqlAsync("INSERT INTO busy VALUES (9)", "INSERT INTO items VALUES (3)");
+        await using NpgsqlConnection migration = await capture.BeginAsync("LOCK busy");
+
+        await capture.With("database.query.timeout.ms=20000").StartAsync();
+
+        Assert.Equal("c9 c3", await capture.DrainBriefAsync());
+    }
+
     [Fact]
     public async Task Of_a_table_that_gains_a_partition_only_that_is_read()
     {

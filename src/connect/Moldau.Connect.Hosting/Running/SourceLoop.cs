@@ -93,13 +93,13 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     public void ReportWait(string? cause) => wait = cause is null ? null : job.Context.Shorten(cause);
 
-    public async ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation)
+    public async ValueTask<RecordDestination> FindDestinationAsync(SourceRecord record, CancellationToken cancellation)
     {
         if (codec.Transformations.WhyLost(record, out ConnectRecord? sent) is { } loss)
-            return loss;
-        return sent!.Key is null && await topics.IsCompactedAsync(sent.Topic, cancellation)
-            ? $"the topic '{sent.Topic}' is compacted, and so takes no record without a key"
-            : null;
+            return new() { Obstacle = loss };
+        if (sent!.Key is null && await topics.IsCompactedAsync(sent.Topic, cancellation))
+            return new() { Obstacle = $"the topic '{sent.Topic}' is compacted, and so takes no record without a key" };
+        return new() { Partitions = await topics.CountPartitionsAsync(sent.Topic, cancellation) };
     }
 
     public KafkaClient CreateClient() =>

@@ -76,6 +76,17 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
         return policy?.Contains("compact", StringComparison.Ordinal) == true;
     }
 
+    /// <summary>Returns the number of partitions that a topic has, or will have once it is created. It is 1 if Kafka does not tell.</summary>
+    public async Task<int> CountPartitionsAsync(string topic, CancellationToken cancellation)
+    {
+        TopicAdmin topics = Client.Admin.Topics;
+        int count = (await topics.DescribeAsync([topic], cancellation))[0].Partitions.Count;
+        if (count > 0)
+            return count;
+        NewTopic planned = createsTopics ? Define(values, topic) : new(topic, -1, -1);
+        return Math.Max(1, (await topics.CreateAsync([planned], validateOnly: true, cancellation))[0].Partitions);
+    }
+
     /// <summary>Makes the next record of each topic record its use again, because a request may have reset the topics.</summary>
     public void Forget() => recent.Clear();
 

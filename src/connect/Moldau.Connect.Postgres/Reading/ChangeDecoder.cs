@@ -183,18 +183,24 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         Struct source = batch.Source(layout, transaction!, lsn);
         Struct envelope = batch.Envelope(layout, "t", null, null, source, tally?.Count(layout.FullName, lsn));
         SourceRecord record = batch.Change(layout, null, null, envelope);
-        string? obstacle = await parts.Context.WhyUndeliverableAsync(record, cancellation);
+        RecordDestination destination = await parts.Context.FindDestinationAsync(record, cancellation);
         bool isOutbox = layout.Columns.Any(column => settings.Snapshot.OutboxColumns.Contains(column.Name));
-        if (obstacle is not null && !isOutbox && !IsDone(lsn, ordinal))
-        {
-            string cause = $"The table was truncated, but the record of that cannot reach its topic: {obstacle}.";
-            states.MarkStale(layout.FullName, $"{cause} skipped.operations=t accepts that for later truncations.");
-        }
+        if (WhyIneffective(destination) is { } cause && !isOutbox && !IsDone(lsn, ordinal))
+            states.MarkStale(layout.FullName, $"The table was truncated, but {cause}. skipped.operations=t skips later truncations.");
         Position position = PositionOf("TRUNCATE", lsn, ordinal);
-        batch.Records.Add(
-            obstacle is null ? batch.Change(layout, position, null, envelope) : SourceRecord.OffsetOnly(settings.Partition, position)
-        );
+        bool isSent = destination.Obstacle is null;
+        batch.Records.Add(isSent ? batch.Change(layout, position, null, envelope) : SourceRecord.OffsetOnly(settings.Partition, position));
         Settle(position, first);
+    }
+
+    private static string? WhyIneffective(RecordDestination truncation)
+    {
+        if (truncation.Obstacle is { } obstacle)
+            return $"the record of that cannot reach its topic: {obstacle}";
+        if (truncation.Partitions == 1)
+            return null;
+        return Invariant($"the record of that is in only one of the topic's {truncation.Partitions} partitions, ")
+            + "so only consumers that compare source.lsn can tell which rows of the others it removes";
     }
 
     private async ValueTask PrepareAsync(StreamedTable table, CancellationToken cancellation)

@@ -58,9 +58,10 @@ internal sealed class Catalog(Database database, LayoutRules rules)
 
     public async Task<List<Column>> ColumnsAsync(long table, CancellationToken cancellation)
     {
+        // Given the table, pg_get_expr would wait for its lock. A default refers to no column, and so needs none.
         string query = Invariant(
             $"""
-            SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull, CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, adrelid) END,
+            SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull, CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END,
               attnum, attgenerated
             FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
             WHERE attrelid = {table} AND attnum > 0 AND NOT attisdropped ORDER BY attnum

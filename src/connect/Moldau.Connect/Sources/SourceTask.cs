@@ -61,10 +61,10 @@ public interface ISourceTaskContext : ITaskContext
     void ReportWait(string? cause) { }
 
     /// <summary>
-    /// Returns why a record without a key would not reach its topic, or null if it would. It applies the transformations to the record and
-    /// may ask Kafka, so it is for rare records such as a truncation. Call it only within a poll.
+    /// Returns what would become of a record. It applies the transformations to the record and may ask Kafka, so it is for rare records
+    /// such as a truncation. Call it only within a poll.
     /// </summary>
-    ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation) => default;
+    ValueTask<RecordDestination> FindDestinationAsync(SourceRecord record, CancellationToken cancellation) => new(new RecordDestination());
 
     /// <summary>
     /// Returns a new client for a source that reads Kafka, which the task disposes. It connects as the consumer of a sink would: with the

@@ -22,6 +22,9 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
     /// <inheritdoc/>
     public long? ConfigRevision { get; init; }
 
+    /// <summary>Gets the number of partitions that each topic is said to have. The default is 1.</summary>
+    public int TopicPartitions { get; init; } = 1;
+
     /// <summary>Gets the states of the tables, as the task has last reported them.</summary>
     public IReadOnlyList<TableStatus> Tables { get; private set; } = [];
 
@@ -100,9 +103,9 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
     /// <inheritdoc/>
     public void ReportWait(string? cause) => Wait = cause;
 
-    /// <summary>Returns why the transformations keep a record from its topic, or null. A driver has no compacted topics.</summary>
-    public ValueTask<string?> WhyUndeliverableAsync(SourceRecord record, CancellationToken cancellation) =>
-        new(Transformations.WhyLost(record, out _));
+    /// <summary>Returns what the transformations make of a record. A driver has no compacted topics.</summary>
+    public ValueTask<RecordDestination> FindDestinationAsync(SourceRecord record, CancellationToken cancellation) =>
+        new(new RecordDestination { Obstacle = Transformations.WhyLost(record, out _), Partitions = TopicPartitions });
 
     private protected override ValueTask StartTaskAsync(ConnectConfig taskConfig, CancellationToken cancellation)
     {
