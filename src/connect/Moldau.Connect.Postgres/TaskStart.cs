@@ -29,7 +29,7 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         Position? committed = gap is null ? stored : null;
 
         TaskParts parts = await TaskParts.CreateAsync(settings, context, database, stored, cancellation);
-        await PublishAsync(parts, isContinued: committed is not null, cancellation);
+        await PublishAsync(parts, await SurveyAsync(parts, stored, cancellation), isContinued: committed is not null, cancellation);
         string? exported = await slot.CreateIfUnusableAsync(replication, context.ReportWait, cancellation);
         if (committed is null)
             await parts.Watch.BeginAgainAsync(gap, cancellation);
@@ -59,7 +59,7 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
     {
         Position? stored = await context.ReadOffsetAsync(settings.Partition, cancellation) is { } offset ? Position.Parse(offset) : null;
         TaskParts parts = await TaskParts.CreateAsync(settings, context, database, stored, cancellation);
-        parts.Watch.Compare(await Survey.TakeAsync(database, settings, cancellation));
+        parts.Watch.Compare(await SurveyAsync(parts, stored, cancellation));
         await WarnAsync(parts, cancellation);
         if (stored is { Snapshot: null } && !parts.Watch.States.State.IsSnapshotPending)
             return new(parts, stored, null, null);
@@ -69,9 +69,18 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         return new(parts, snapshot.Position, null, snapshot);
     }
 
-    private static async Task PublishAsync(TaskParts parts, bool isContinued, CancellationToken cancellation)
+    // Without recorded tables, as after an upgrade, neither validation nor a guard may have checked the names of the hidden columns.
+    private static async Task<Survey> SurveyAsync(TaskParts parts, Position? stored, CancellationToken cancellation)
     {
         Survey survey = await Survey.TakeAsync(parts.Database, parts.Settings, cancellation);
+        if (stored?.Tables is not null || !parts.Settings.HiddenColumns.Any())
+            return survey;
+        ConfigReview review = await ConfigReview.ReadAsync(parts.Settings, survey, parts.Catalog, cancellation);
+        return review.FindMisspelled().FirstOrDefault() is { } problem ? throw new ConfigException(problem.Key, problem.Message) : survey;
+    }
+
+    private static async Task PublishAsync(TaskParts parts, Survey survey, bool isContinued, CancellationToken cancellation)
+    {
         if (isContinued)
             parts.Watch.Publisher.Require(survey);
         await parts.Watch.Publisher.CheckAsync(survey, cancellation);

@@ -30,6 +30,8 @@ public sealed partial class GoldenTests(Servers servers)
         ("3.7", """(?<=\.column\.length":)("0"|"131089","__debezium.source.column.scale":"0")"""),
         // Debezium marks an integer as masked, and sends it as it is. The test leaves that column without a mask.
         ("3.7", ""","parameters":\{"masked":"true"\}(?=,"field":"c_int4")"""),
+        // Debezium's schema has the default of a masked column in the clear.
+        ("3.7", """(?<="masked":"true"\},"default":")[^"]*"""),
         // What later versions have added: headers, fields, and versions of schemas.
         (
             "2.7 1.9",

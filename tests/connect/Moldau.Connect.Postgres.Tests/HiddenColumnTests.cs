@@ -76,6 +76,61 @@ public sealed class HiddenColumnTests(Servers servers)
         Assert.Equal(["public.users Streaming"], capture.States);
     }
 
+    [Theory]
+    [InlineData("column.mask.with.5.chars=public.users.snn")]
+    [InlineData("column.exclude.list=users.ssn")]
+    [InlineData("column.mask.hash.MD5.with.salt.pepper=public.user.ssn")]
+    public async Task After_an_upgrade_a_misspelled_name_is_refused_before_any_record_and_no_change_is_lost(string setting)
+    {
+        await using Capture capture = await servers.NewAsync(Users);
+        await capture.StartAsync();
+        await capture.DrainAsync();
+        Dictionary<string, object?> old = capture.Offset!.Where(static entry => entry.Key != "tables").ToDictionary();
+        await capture.SqlAsync("UPDATE users SET name = 'Bob'");
+
+        ConfigException refusal = await Assert.ThrowsAsync<ConfigException>(() => capture.With(setting).StartFromAsync(old));
+
+        Assert.Contains("matches no column", refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("pepper", refusal.Message, StringComparison.Ordinal);
+        await capture.With(setting.Split('=')[0], "column.mask.with.1.chars=public.users.ssn").StartAsync();
+        Assert.Equal("Struct{id=1,name=Bob,ssn=*}", Text(After(Assert.Single(await capture.SettleAsync()))));
+    }
+
+    [Theory]
+    [InlineData("text DEFAULT 'secret'", "column.mask.with.3.chars", @"^\*\*\*$")]
+    [InlineData("text DEFAULT 'secret'", "column.mask.hash.v2.MD5.with.salt.pepper", "^[0-9a-f]{32}$")]
+    [InlineData("bigint DEFAULT 1234", "column.mask.with.3.chars", @"^\*\*\*$")]
+    [InlineData("text", "column.mask.with.3.chars", "^$")]
+    public async Task The_default_of_a_masked_column_is_masked_in_its_schema(string type, string key, string expected)
+    {
+        await using Capture capture = await servers.NewAsync(
+            $"CREATE TABLE t (id int PRIMARY KEY, a {type}); INSERT INTO t VALUES (1, NULL)",
+            $"{key}=public.t.a"
+        );
+        await capture.StartAsync();
+        await capture.SqlAsync("UPDATE t SET id = 1");
+
+        List<SourceRecord> records = await capture.DrainAsync();
+
+        Assert.Equal(2, records.Count);
+        Assert.All(records, record => Assert.Matches(expected, Text(After(record).Schema.Field("a")!.Schema.DefaultValue)));
+    }
+
+    [Theory]
+    [InlineData(2, "a")]
+    [InlineData(3, "a😀")]
+    [InlineData(0, "")]
+    public async Task Truncation_splits_no_surrogate_pair(int length, string expected)
+    {
+        await using Capture capture = await servers.NewAsync(
+            "CREATE TABLE t (id int PRIMARY KEY, a text); INSERT INTO t VALUES (1, 'a😀b')",
+            $"column.truncate.to.{Text(length)}.chars=public.t.a"
+        );
+        await capture.StartAsync();
+
+        Assert.Equal(expected, After(Assert.Single(await capture.DrainAsync())).Get("a"));
+    }
+
     [Fact]
     public async Task A_later_table_that_lacks_its_masked_column_sends_only_its_key()
     {

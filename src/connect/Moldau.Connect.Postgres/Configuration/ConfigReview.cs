@@ -17,19 +17,27 @@ internal sealed class ConfigReview(Settings settings, Survey survey, IReadOnlyLi
         return new(settings, survey, layouts);
     }
 
+    /// <summary>Returns the names in masks and exclusions that leave a column in the clear.</summary>
+    public IEnumerable<ConfigProblem> FindMisspelled() =>
+        from list in settings.HiddenColumns
+        from literal in list.Literals
+        where IsMisspelled(literal)
+        select new ConfigProblem(
+            list.Key,
+            $"'{literal}' matches no column, so the column that it means would be sent as it is. Write SCHEMA.TABLE.COLUMN. "
+                + "For a column that comes later, put the name in parentheses"
+        );
+
     /// <summary>Returns what would send a value that is to be hidden, or mix the rows of two tables.</summary>
-    public IEnumerable<ConfigProblem> FindErrors()
+    public IEnumerable<ConfigProblem> FindErrors() => FindMisspelled().Concat(FindBlocked());
+
+    /// <summary>Returns what is allowed but easily does harm, and the patterns that match nothing.</summary>
+    public IEnumerable<ConfigProblem> FindWarnings() => FindRisks().Concat(FindUnmatched()).Distinct();
+
+    private static ConfigProblem Warning(string key, string problem) => new(key, problem, IsWarning: true);
+
+    private IEnumerable<ConfigProblem> FindBlocked()
     {
-        foreach (NamePatterns list in settings.HiddenColumns)
-        {
-            foreach (string literal in list.Literals.Where(IsMisspelled))
-            {
-                string problem =
-                    $"'{literal}' matches no column, so the column that it means would be sent as it is. Write SCHEMA.TABLE.COLUMN. "
-                    + "For a column that comes later, put the name in parentheses";
-                yield return new(list.Key, problem);
-            }
-        }
         TableFaults faults = new(settings, survey, static _ => false);
         foreach (Table table in survey.Captured)
         {
@@ -40,11 +48,6 @@ internal sealed class ConfigReview(Settings settings, Survey survey, IReadOnlyLi
                 };
         }
     }
-
-    /// <summary>Returns what is allowed but easily does harm, and the patterns that match nothing.</summary>
-    public IEnumerable<ConfigProblem> FindWarnings() => FindRisks().Concat(FindUnmatched()).Distinct();
-
-    private static ConfigProblem Warning(string key, string problem) => new(key, problem, IsWarning: true);
 
     // A table that does not exist may come later, unless the column of a captured table seems to be meant.
     private bool IsMisspelled(string literal)

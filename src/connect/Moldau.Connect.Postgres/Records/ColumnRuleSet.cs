@@ -82,7 +82,10 @@ internal sealed partial class ColumnRuleSet
         (column, schema) =>
         {
             int length = column.Type.IsCharacters ? JdbcSize.Of(column).Length : int.MaxValue;
-            return (schema.WithParameter("masked", "true"), value => mask((string?)value, length));
+            // The default is the value of many rows, and with replace.null.with.default also stands for NULL.
+            object? shownDefault = schema.DefaultValue is null ? null : mask((string)schema.DefaultValue, length);
+            Schema masked = schema.WithParameter("masked", "true") with { DefaultValue = shownDefault };
+            return (masked, value => mask((string?)value, length));
         };
 
     private static Rule Hash(string shownKey, string algorithm, byte[] salt, bool isPlain)

@@ -21,14 +21,11 @@ internal sealed class ColumnGuards(Settings settings, TableStates states)
     }
 
     /// <summary>Compares the present columns of a table with its guard, and returns those that are withheld.</summary>
-    /// <param name="isTakeover">Whether an earlier connector has been sending the table, so that its present columns are trusted.</param>
-    public string[] Check(Target table, IReadOnlyList<ColumnName> present, bool isTakeover = false)
+    public string[] Check(Target table, IReadOnlyList<ColumnName> present)
     {
         TrustedColumns? guard = states.Find(table.FullName)?.Guard;
         ColumnName[] hidden = [.. present.Where(column => IsHidden(table, column.Name))];
         string[] missing = guard is null ? FindMisspelled(table, present) : FindMissing(table, guard, present);
-        if (isTakeover)
-            missing = [];
         string[] withheld =
         [
             .. from column in present.Except(hidden) where missing.Length > 0 && !IsTrusted(guard, column) select column.Name,
@@ -36,7 +33,7 @@ internal sealed class ColumnGuards(Settings settings, TableStates states)
         // The table has been dropped.
         if (present.Count == 0 && lists.Length > 0)
             return withheld;
-        if (missing.Length == 0 && (hidden.Length > 0 || FindMisspelled(table, present).Length > 0))
+        if (missing.Length == 0 && hidden.Length > 0)
             guard = new([.. present.Select(static column => column.Name)], hidden);
         string? cause = withheld.Length == 0 ? null : CauseOf(missing, withheld);
         if (cause is null && states.Find(table.FullName) is { Withheld: not null })

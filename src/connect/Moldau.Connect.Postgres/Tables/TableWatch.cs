@@ -57,9 +57,13 @@ internal sealed class TableWatch
         );
         List<NewFile> found = new TableComparison(settings, States, survey, Faults, isTakeover).Run();
         // A file that was found before keeps its place in the WAL, so that a stream which lags still reaches it.
-        newFiles = found.ConvertAll(now => newFiles.Find(was => was.Store.Oid == now.Store.Oid && was.Store.File == now.Store.File) ?? now);
+        Dictionary<(long, long), long> places = newFiles.ToDictionary(
+            static file => (file.Store.Oid, file.Store.File),
+            static file => file.Lsn
+        );
+        newFiles = found.ConvertAll(file => file with { Lsn = places.GetValueOrDefault((file.Store.Oid, file.Store.File), file.Lsn) });
         foreach (Table table in survey.Captured)
-            Guards.Check(Target.Of(table), survey.ColumnsOf(table), isTakeover);
+            Guards.Check(Target.Of(table), survey.ColumnsOf(table));
         isTakeover = false;
     }
 
