@@ -21,7 +21,10 @@ public sealed partial class GoldenTests(Servers servers)
     private static readonly (string Versions, string Pattern)[] Excused =
     [
         // Clocks, positions in the WAL and ids.
-        ("3.7 2.7 1.9", """(?<="(\w*ts_[mun]s|txId|\w*lsn)":)\d+|(?<=\\")\d+(?=\\"[,\]])|(?<="id":")\d+:\d+|(?<=(runId|__ts_ms)=)\S+"""),
+        (
+            "3.7 2.7 1.9",
+            """(?<="(\w*ts_[mun]s|\w*txId|\w*lsn)":)\d+|(?<=\\")\d+(?=\\"[,\]])|(?<="id":")\d+:\d+|(?<=(runId|__ts_ms)=)\S+"""
+        ),
         // Debezium names logical messages by the address of a Java object.
         ("3.7", """io\.debezium[\w.$]+LogicalDecodingMessageId@\w+|LOGICAL_DECODING_MESSAGE"""),
         // Debezium loses these values: a column of the type name in the stream, and the placeholder in base64.
@@ -69,15 +72,9 @@ public sealed partial class GoldenTests(Servers servers)
             capture.With("column.mask.with.3.chars=public.kinds.d_text");
         await capture.StartAsync();
 
-        List<SourceRecord> records = [];
-        foreach (string line in Script("changes.sql", entry).Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..])
-        {
-            if (line.Contains("ADD COLUMN", StringComparison.Ordinal))
-                records.AddRange(await capture.DrainAsync());
-            if (entry["messages"] is null || !line.Contains("emit_message", StringComparison.Ordinal))
-                await capture.SqlAsync(line);
-        }
-        records.AddRange(await capture.DrainAsync());
+        List<SourceRecord> records = await (
+            entry["signal"] is { } signal ? SignalAsync(capture, $"{signal}") : ChangeAsync(capture, entry)
+        );
 
         // Heartbeats depend on the clock, and decoderbufs has no messages.
         IEnumerable<SourceRecord> compared = records
@@ -87,7 +84,10 @@ public sealed partial class GoldenTests(Servers servers)
         string[] actual = [.. Serialize(compared, capture.Config).Select(line => Excuse(line, version, name))];
         string[] expected =
         [
-            .. Recorded.Value[name].Where(record => !IsSecondCopy(record)).Select(record => Excuse(Line(record), version, name)),
+            .. Recorded
+                .Value[name]
+                .Where(record => !IsSecondCopy(record) && !IsWatermark(record))
+                .Select(record => Excuse(Line(record), version, name)),
         ];
         Assert.NotEmpty(expected);
         string[] differences = [.. expected.Zip(actual, Difference).OfType<string>().Distinct().Take(8)];
@@ -117,6 +117,26 @@ public sealed partial class GoldenTests(Servers servers)
         Assert.Equal(name == "columns" ? ["retention.ms"] : [], unknown);
     }
 
+    private static async Task<List<SourceRecord>> ChangeAsync(Capture capture, JsonNode entry)
+    {
+        List<SourceRecord> records = [];
+        foreach (string line in Script("changes.sql", entry).Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..])
+        {
+            if (line.Contains("ADD COLUMN", StringComparison.Ordinal))
+                records.AddRange(await capture.DrainAsync());
+            if (entry["messages"] is null || !line.Contains("emit_message", StringComparison.Ordinal))
+                await capture.SqlAsync(line);
+        }
+        records.AddRange(await capture.DrainAsync());
+        return records;
+    }
+
+    private static async Task<List<SourceRecord>> SignalAsync(Capture capture, string signal)
+    {
+        await capture.SqlAsync(signal);
+        return await capture.SettleAsync();
+    }
+
     // What moldau connector move sets.
     private static IEnumerable<string> DebeziumsDefaults(JsonNode entry) =>
         [
@@ -132,6 +152,9 @@ public sealed partial class GoldenTests(Servers servers)
     // Debezium's snapshot writes the rows of a partition to its topic and to that of its root, though only one gets their changes.
     private static bool IsSecondCopy(JsonNode record) =>
         $"{record["topic"]}".EndsWith((string?)record["case"] == "masks" ? ".parts_low" : ".parts", StringComparison.Ordinal);
+
+    // Unless read.only is set, Debezium writes the watermarks of an incremental snapshot to the table of signals.
+    private static bool IsWatermark(JsonNode record) => $"{record["value"]}".Contains("snapshot-window-", StringComparison.Ordinal);
 
     private static string Read(string file) =>
         File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "golden", file)).ReplaceLineEndings("\n");
@@ -183,6 +206,8 @@ public sealed partial class GoldenTests(Servers servers)
     {
         // decoderbufs sends 0 for a NULL of the type money.
         line = name == "default_decoder" ? NoMoney().Replace(line, "") : line;
+        // Debezium sends the first chunk within the signal's transaction, when it has seen no commit yet.
+        line = name == "incremental_read_only" ? line.Replace("[null,", "[\\\"0\\\",", StringComparison.Ordinal) : line;
         // Debezium sends a masked column in the clear once it is renamed. Here the table's new columns are withheld.
         line = name == "masks" ? NewColumns().Replace(line, "") : line;
         return Excused

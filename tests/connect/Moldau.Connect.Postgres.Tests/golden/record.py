@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Records what Debezium gives for cases.json, into records.jsonl.gz.
 
-    record.py MOLDAU WORKER [VERSION...]
+    record.py MOLDAU WORKER [VERSION|CASE...]
 
 MOLDAU is the moldau binary. `WORKER FILE` must start a Java worker with the Debezium that the variable DEBEZIUM names.
 PGHOST, PGPORT and PGUSER name an empty PostgreSQL with wal_level=logical, 30 slots and senders, and the decoder decoderbufs.
-Needs psql and kcat. The records of versions that are not named are kept.
+Needs psql and kcat. The records of versions and cases that are not named are kept.
 """
 
 import gzip
@@ -100,6 +100,9 @@ def record(version: str, cases: list[Document], folder: pathlib.Path) -> Iterato
         slots = "pg_stat_replication JOIN pg_replication_slots ON pid = active_pid"
         streaming = f"SELECT 1 FROM {slots} WHERE slot_name = '{name}' AND state = 'streaming'"
         until(lambda: sql(name, streaming))
+        if "signal" in case:
+            sql(name, case["signal"])
+            return
         lines = [line for line in script("changes.sql", case).splitlines()[1:] if case.get("messages", True) or "emit_message" not in line]
         # Debezium reads defaults and constraints from the catalog of the moment, so it has to catch up before the catalog changes.
         sql(name, "".join(("SELECT pg_sleep(12);" if "ADD COLUMN" in line else "") + f"BEGIN; {line} COMMIT;\n" for line in lines))
@@ -137,12 +140,13 @@ def record(version: str, cases: list[Document], folder: pathlib.Path) -> Iterato
 
 
 cases = json.loads((here / "cases.json").read_text())
-versions = sys.argv[3:] or sorted({case["version"] for case in cases})
+named = [case for case in cases if not sys.argv[3:] or {case["version"], case["name"]} & set(sys.argv[3:])]
 target = here / "records.jsonl.gz"
-for version in versions:
+for version in sorted({case["version"] for case in named}):
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"debezium-{version}-"))
     print("The log is in", folder, flush=True)
-    others = {case["name"] for case in cases if case["version"] != version}
+    chosen = [case for case in named if case["version"] == version]
+    others = {case["name"] for case in cases if case not in chosen}
     kept = [line for line in gzip.open(target, "rt") if json.loads(line)["case"] in others] if target.exists() else []
-    lines = [json.dumps(r, ensure_ascii=False) + "\n" for r in record(version, [c for c in cases if c["version"] == version], folder)]
+    lines = [json.dumps(r, ensure_ascii=False) + "\n" for r in record(version, chosen, folder)]
     target.write_bytes(gzip.compress("".join(kept + lines).encode(), mtime=0))
