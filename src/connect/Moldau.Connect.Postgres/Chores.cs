@@ -40,6 +40,8 @@ internal sealed class Chores(TaskParts parts)
             Slot slot = new(parts.Database, settings, parts.Context);
             parts.Context.SetGauge("retained_wal_bytes", await slot.RetainedBytesAsync(cancellation));
         }
+        if (!parts.Commits.IsEmpty)
+            parts.Commits.Forget(await Visibility.ReadAsync(parts.Database, cancellation));
         if (parts.Watch.IsDue)
             await parts.Watch.RefreshAsync(cancellation);
         await parts.Watch.ExplainNewFilesAsync(reachedLsn, cancellation);

@@ -12,10 +12,11 @@ internal sealed class TaskParts
         Rules = rules;
         Batch = new(settings, context);
         Catalog = new(database, rules);
-        Router = new(database, settings, Catalog, rules, watch);
+        Router = new(settings, Catalog, rules, watch);
         Report = new(settings, context, watch, Notes);
         Signals = new(watch, context.Logger);
         Chunks = new(this);
+        Reselection = new(this);
     }
 
     public Settings Settings { get; }
@@ -42,6 +43,10 @@ internal sealed class TaskParts
     public Signals Signals { get; }
 
     public IncrementalSnapshot Chunks { get; }
+
+    public Reselection Reselection { get; }
+
+    public StreamedCommits Commits { get; } = new();
 
     /// <param name="stored">The stored position, or null.</param>
     public static async Task<TaskParts> CreateAsync(

@@ -131,12 +131,8 @@ internal sealed class Churn(Capture capture, int seed)
         string other = PlainTable();
         int number = random.Next(3);
         string partition = $"p{Text(number)}";
-        // A later rewrite or an earlier truncation within the same minute hides a time as an unlogged table.
-        bool unlogs = seed % 4 == 0;
-        return random.Next(17) switch
+        return random.Next(19) switch
         {
-            5 or 14 or 16 when unlogs => [$"ALTER TABLE {table} SET UNLOGGED", Change(table), $"ALTER TABLE {table} SET LOGGED"],
-            15 when unlogs => [Create(table)],
             0 or 1 => [Create(table)],
             2 => [$"DROP TABLE {table}"],
             3 => [$"ALTER TABLE {table} RENAME TO {other}"],
@@ -149,6 +145,8 @@ internal sealed class Churn(Capture capture, int seed)
             10 => [$"REVOKE SELECT ON {table} FROM {Role}"],
             11 or 12 => [$"GRANT SELECT ON ALL TABLES IN SCHEMA public TO {Role}"],
             13 => [$"ALTER PUBLICATION dbz_publication DROP TABLE {table}", Change(table)],
+            14 => [$"ALTER TABLE {table} SET UNLOGGED", Change(table), $"ALTER TABLE {table} SET LOGGED"],
+            16 => [$"ALTER TABLE {table} ADD IF NOT EXISTS note text"],
             15 => [$"ALTER TABLE {table} ALTER n TYPE bigint USING n + 1000"],
             _ => [$"VACUUM FULL {AnyTable()}"],
         };

@@ -146,11 +146,18 @@ public sealed class ChurnTests(Servers servers)
         private readonly Churn churn = new(capture, seed);
         private readonly Random random = new(seed);
         private readonly KafkaClient client = KafkaClient.Create(bootstrap);
+        private int killsInSnapshots;
+        private int equal;
+        private int named;
 
         public async Task RunAsync(TimeSpan duration)
         {
             await churn.PrepareAsync();
-            capture.With("signal.enabled.channels=kafka", $"signal.kafka.bootstrap.servers={bootstrap}");
+            capture.With(
+                "signal.enabled.channels=kafka",
+                $"signal.kafka.bootstrap.servers={bootstrap}",
+                "incremental.snapshot.chunk.size=2"
+            );
             string[] topics = [.. "0123p".Select(static name => $"shop.public.t{name}")];
             await client.Admin.Topics.CreateAsync(
                 [.. topics.Append("shop-signal").Select(static name => new NewTopic(name, 1, 1))],
@@ -164,32 +171,44 @@ public sealed class ChurnTests(Servers servers)
             consumer.Assign(topics.Select(static topic => new TopicPartition(topic, 0)));
             worker.Process.Start();
             await worker.CallAsync(HttpMethod.Put, $"connectors/{capture.Name}/config", capture.Config);
+            await CompareAsync(consumer);
             int rounds = 0;
             for (long began = Stopwatch.GetTimestamp(); rounds < 2 || Stopwatch.GetElapsedTime(began) < duration; rounds++)
             {
-                await ChurnAsync(signals);
+                await ChurnAsync(signals, awaitsSnapshot: rounds % 2 == 0);
                 await CompareAsync(consumer);
             }
-            Assert.Contains("of the type execute-snapshot", worker.Process.Log, StringComparison.Ordinal);
-            TestContext.Current.TestOutputHelper?.WriteLine($"{rounds} rounds, each with a kill");
+            Assert.NotEqual(0, killsInSnapshots);
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                $"{rounds} rounds, each with a kill, {killsInSnapshots} of them in a snapshot. Tables: {equal} equal, {named} named"
+            );
         }
 
         public ValueTask DisposeAsync() => client.DisposeAsync();
 
-        private async Task ChurnAsync(Producer signals)
+        private async Task ChurnAsync(Producer signals, bool awaitsSnapshot)
         {
             byte[] signal = """{"type": "execute-snapshot", "data": {"data-collections": ["public.t."]}}"""u8.ToArray();
             await await signals.EnqueueAsync(new("shop-signal", "shop"u8.ToArray(), signal), Token);
-            int kill = random.Next(200);
+            // The wait ends without a snapshot if the role may read no table.
+            PollPace pace = new(TimeSpan.FromMilliseconds(50));
+            long began = Stopwatch.GetTimestamp();
+            while (awaitsSnapshot && !await IsReadingAsync() && Stopwatch.GetElapsedTime(began).TotalSeconds < 30)
+                await pace.PauseAsync(Token);
+            int kill = random.Next(awaitsSnapshot ? 10 : 200);
             for (int step = 0; step < 200; step++)
             {
                 await churn.StepAsync();
                 if (step != kill)
                     continue;
+                killsInSnapshots += await IsReadingAsync() ? 1 : 0;
                 await worker.Process.KillAsync();
                 worker.Process.Start();
             }
         }
+
+        private async Task<bool> IsReadingAsync() =>
+            $"{await worker.CallAsync(HttpMethod.Get, $"connectors/{capture.Name}/status")}".Contains("READING", StringComparison.Ordinal);
 
         // The connector has a minute to notice what has happened to a table.
         private async Task CompareAsync(Consumer consumer)
@@ -210,6 +229,8 @@ public sealed class ChurnTests(Servers servers)
                 states = (task?["tables"]?.AsArray() ?? []).ToDictionary(static table => $"{table!["name"]}", static table => table!);
                 difference = (string?)task?["state"] == "RUNNING" ? await FindDifferenceAsync(states) : $"{task}";
             }
+            equal += states.Values.Count(static state => CauseOf(state) is null);
+            named += states.Values.Count(static state => CauseOf(state) is not null);
             foreach ((string table, JsonNode state) in states)
             {
                 if (await churn.TryRemoveStaleAsync(table, CauseOf(state)))

@@ -171,8 +171,7 @@ public sealed class IncrementalSnapshotTests(Servers servers)
         await capture.With("table.include.list=public.items,public.added").StartAsync();
         await capture.SqlAsync("INSERT INTO items VALUES (6)");
         Assert.Equal("c6", await capture.DrainBriefAsync());
-        while (capture.Driver!.Tables.All(static table => table.Cause?.Contains("waits for the end", StringComparison.Ordinal) != true))
-            Assert.Empty(await capture.Driver.PollAsync(Token));
+        Assert.Empty(await capture.PollUntilCauseAsync("waits for the end"));
         await using NpgsqlCommand commit = new("COMMIT", writer);
         await commit.ExecuteNonQueryAsync(Token);
 

@@ -32,9 +32,11 @@ internal sealed class CatchUp(TaskParts parts, OpenWriters writers, long lsn)
         if (isResting || reachedLsn < goal)
             return false;
         string? wait = await writers.FindWaitAsync(parts.Database, cancellation);
+        if (wait is null && !await Visibility.AwaitAsync(parts.Database, parts.Commits.ToArray(), parts.Context.Time, cancellation))
+            wait = $"The snapshot waits, because {Visibility.Delay}.";
         parts.Context.ReportWait(wait);
+        isResting = wait is not null;
         Visibility now = await Visibility.ReadAsync(parts.Database, cancellation);
-        isResting = wait is not null || !now.SeesStreamed(parts.Chunks.RecentXids);
         bool wasLong = rounds < RoundsMax && parts.Context.Time.GetElapsedTime(roundAt) > ShortRound;
         if (wasLong)
             rounds++;

@@ -84,7 +84,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         xid = (uint)message.Id();
         transaction = new(time, (long)xid, lastCommit);
         rowLsn = 0;
-        parts.Chunks.NoteTransaction(xid);
+        parts.Commits.Add(xid);
         if (tally is null)
             return;
         int first = batch.Records.Count;
@@ -156,7 +156,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             int ordinal = CountRow(lsn);
             if (table.Target is not { } target)
                 continue;
-            parts.Watch.NoteTruncation(target, table.Relation.Oid);
+            parts.Watch.NoteTruncation(target, table.Relation.Oid, xid);
             if (settings.Skips(Operations.Truncate) || !done.Add(target.FullName))
                 continue;
             if (IsWhole(target, truncated))
@@ -231,8 +231,8 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         {
             if (table.Layout.MeetsNewLabel(table.Cells))
                 await parts.Router.LearnLabelsAsync(table, cancellation);
-            if (table.Reselection is { } reselection)
-                await reselection.FillAsync(table, cancellation);
+            if (table.Unchanged.Count > 0 || table.ReselectedCells.Length > 0)
+                await parts.Reselection.FillAsync(table, bytes, xid, cancellation);
             table.FillUnchanged();
             table.Layout = table.Layout.Admitting(table.Cells);
         }

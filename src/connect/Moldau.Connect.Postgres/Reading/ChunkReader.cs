@@ -8,7 +8,16 @@ internal sealed record ChunkPlan(Selection Selection, TableLayout Layout);
 /// <summary>Represents what the next chunk of a snapshot is to be.</summary>
 /// <param name="Stores">The OIDs of the only partitions to read, or null.</param>
 /// <param name="Plan">The plan of an earlier chunk, or null.</param>
-internal sealed record ChunkOrder(ReadRequest Request, Survey Survey, Table Table, long[]? Stores, ChunkPlan? Plan, int RowsMax);
+/// <param name="StreamedXids">Transactions that the stream has sent, or begun to send. The chunk has to show them.</param>
+internal sealed record ChunkOrder(
+    ReadRequest Request,
+    Survey Survey,
+    Table Table,
+    long[]? Stores,
+    ChunkPlan? Plan,
+    int RowsMax,
+    uint[] StreamedXids
+);
 
 /// <summary>Represents the result of an attempt to read a chunk.</summary>
 internal closed record ChunkOutcome;
@@ -37,6 +46,9 @@ internal sealed class ChunkReader(Settings settings, IConnectorContext context, 
     private const long CharactersMax = 2 << 20;
 
     private readonly Dictionary<string, (ReadRequest Request, OpenWriters Writers)> gates = [];
+
+    // The tables of which this task has read a chunk.
+    private readonly HashSet<string> begun = [];
     private Database? database;
     private Catalog? catalog;
 
@@ -44,8 +56,11 @@ internal sealed class ChunkReader(Settings settings, IConnectorContext context, 
     {
         database ??= await Database.OpenAsync(settings.Connection, context, cancellation);
         catalog ??= new(database, rules);
-        if (order.Request.Progress is null && await FindWriterWaitAsync(database, order, cancellation) is { } wait)
+        bool isFirst = order.Request.Progress is null || !begun.Contains(order.Table.FullName);
+        if (isFirst && await FindWriterWaitAsync(database, order, cancellation) is { } wait)
             return new ChunkWaits(wait);
+        if (!await Visibility.AwaitAsync(database, order.StreamedXids, context.Time, cancellation))
+            return new ChunkWaits($"The snapshot waits, because {Visibility.Delay}.");
         ChunkOutcome outcome;
         try
         {
@@ -58,7 +73,10 @@ internal sealed class ChunkReader(Settings settings, IConnectorContext context, 
         }
         await database.ExecuteAsync("ROLLBACK", cancellation);
         if (outcome is ChunkRows)
+        {
             gates.Remove(order.Table.FullName);
+            begun.Add(order.Table.FullName);
+        }
         return outcome;
     }
 
@@ -70,6 +88,7 @@ internal sealed class ChunkReader(Settings settings, IConnectorContext context, 
         database = null;
         catalog = null;
         gates.Clear();
+        begun.Clear();
     }
 
     private static ChunkOutcome OutcomeOf(PostgresException failure, ReadRequest request)
@@ -114,14 +133,7 @@ internal sealed class ChunkReader(Settings settings, IConnectorContext context, 
     {
         List<string> conditions = [selection.Filter, $"({order.Request.Condition ?? "true"})"];
         if (order.Stores is { } stores)
-        {
-            // The bounds of the partitions let PostgreSQL skip the others.
-            string query = $"""
-                SELECT string_agg(coalesce(pg_get_partition_constraintdef(oid), 'true'), ' OR ') FROM pg_class
-                WHERE oid = ANY ({Database.Oids(order.Table.Stores.Where(store => stores.Contains(store.Oid)))})
-                """;
-            conditions.Add($"({await database.ScalarAsync(query, cancellation) ?? "false"})");
-        }
+            conditions.Add(await Table.BoundsAsync(database, order.Table.Stores.Where(store => stores.Contains(store.Oid)), cancellation));
         return string.Join(" AND ", conditions);
     }
 

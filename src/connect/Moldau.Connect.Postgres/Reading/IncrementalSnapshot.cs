@@ -16,8 +16,6 @@ namespace Moldau.Connect.Postgres;
 /// </remarks>
 internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
 {
-    private const int RecentMax = 1024;
-
     private static readonly TimeSpan FirstPatience = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PatienceMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WatermarkPause = TimeSpan.FromMilliseconds(2);
@@ -27,32 +25,20 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
     private readonly ChunkReader reader = new(parts.Settings, parts.Context, parts.Rules);
     private readonly TableStates states = parts.Watch.States;
     private readonly CancellationTokenSource closing = new();
-    private readonly Queue<uint> recentXids = [];
     private readonly Dictionary<string, DateTimeOffset> deferred = [];
     private Attempt? attempt;
     private ChunkPlan? plan;
     private TimeSpan patience = FirstPatience;
     private int rowsMax = parts.Settings.Snapshot.ChunkRows;
 
-    /// <summary>Gets the last transactions of the stream, which a snapshot that is taken now has to show.</summary>
-    public IReadOnlyCollection<uint> RecentXids => recentXids;
-
     /// <summary>Gets the LSN for which a chunk waits, or null.</summary>
     public long? Watermark => attempt?.Rows?.Visibility.Lsn;
 
     private TimeProvider Time => parts.Context.Time;
 
-    /// <summary>Records that a transaction begins in the stream.</summary>
-    public void NoteTransaction(uint xid)
-    {
-        if (recentXids.Count == RecentMax)
-            recentXids.Dequeue();
-        recentXids.Enqueue(xid);
-    }
-
     /// <summary>Returns whether a chunk may have to be sent before a change, which <see cref="GoFirstAsync"/> decides.</summary>
     public bool MayPrecede(string table, uint xid) =>
-        attempt is { IsOvertaken: false } open && open.Order.Table.FullName == table && open.Rows?.Visibility.Sees(xid) != true;
+        attempt is { IsOvertaken: false } open && open.Order.Table.FullName == table && open.Rows?.Visibility.Horizon.Sees(xid) != true;
 
     /// <summary>Sends the chunk now if it does not show a transaction, of which a change is about to be sent.</summary>
     public async Task GoFirstAsync(uint xid, Position position, CancellationToken cancellation)
@@ -68,7 +54,7 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
             patience = patience * 2 < PatienceMax ? patience * 2 : PatienceMax;
             return;
         }
-        if (open.Rows is { } rows && !rows.Visibility.Sees(xid))
+        if (open.Rows is { } rows && !rows.Visibility.Horizon.Sees(xid))
             Finish(open, rows, position);
     }
 
@@ -116,8 +102,8 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
             deferred.Remove(request.Table);
             long[]? stores = request.IsAsked ? null : record.UnreadStores;
             bool fits = plan is not null && Target.Of(table).IsSameAs(plan.Layout.Target);
-            ChunkOrder order = new(request, parts.Watch.Survey, table, stores, fits ? plan : null, rowsMax);
-            return new(order, [.. recentXids], reader.ReadAsync(order, closing.Token));
+            ChunkOrder order = new(request, parts.Watch.Survey, table, stores, fits ? plan : null, rowsMax, parts.Commits.ToArray());
+            return new(order, reader.ReadAsync(order, closing.Token));
         }
         return null;
     }
@@ -145,8 +131,7 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
                 parts.Context.Logger.SnapshotGivenUp(order.Table.FullName, failure.Cause);
                 break;
             case ChunkFailed failure:
-                string cause = parts.Watch.Faults.WhyUnreadable(order.Table) ?? failure.Cause;
-                Defer(order.Table, new($"The rows cannot be read. {cause}", IsFailure: true), FailurePause);
+                Defer(order.Table, new(failure.Cause, IsFailure: true), FailurePause);
                 break;
         }
         attempt = null;
@@ -162,8 +147,9 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
     private void Finish(Attempt done, ChunkRows chunk, Position position)
     {
         attempt = null;
+        parts.Commits.Forget(chunk.Visibility);
         ReadRequest request = done.Order.Request;
-        if (done.IsOvertaken || !chunk.Visibility.SeesStreamed(done.EarlierXids) || !states.IsCurrent(request) || states.State.IsPaused)
+        if (done.IsOvertaken || !states.IsCurrent(request) || states.State.IsPaused)
             return;
         if (request.Progress is null)
         {
@@ -171,6 +157,8 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
             if (request.Condition is null && done.Order.Stores is null)
                 states.ClearDamage(request.Table);
         }
+        if (chunk.Rows.Count > 0)
+            states.NoteRecords(request.Table);
         AddRows(done.Order.Plan!, chunk.Rows, position);
         parts.Notes.Set(request.Table, null);
         states.Advance(request, chunk.Progress);
@@ -199,12 +187,9 @@ internal sealed class IncrementalSnapshot(TaskParts parts) : IAsyncDisposable
         }
     }
 
-    /// <param name="earlierXids">The transactions that the stream had begun to send before the chunk was ordered.</param>
-    private sealed class Attempt(ChunkOrder order, uint[] earlierXids, Task<ChunkOutcome> reading)
+    private sealed class Attempt(ChunkOrder order, Task<ChunkOutcome> reading)
     {
         public ChunkOrder Order => order;
-
-        public uint[] EarlierXids => earlierXids;
 
         public Task<ChunkOutcome> Reading => reading;
 

@@ -1,7 +1,7 @@
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Finds the target, the layout and the key of each table in the stream.</summary>
-internal sealed class RelationRouter(Database database, Settings settings, Catalog catalog, LayoutRules rules, TableWatch watch)
+internal sealed class RelationRouter(Settings settings, Catalog catalog, LayoutRules rules, TableWatch watch)
 {
     /// <summary>Returns whether the target of a table still holds.</summary>
     public bool IsRouted(StreamedTable table) => table.RoutedBy == watch.Survey;
@@ -54,7 +54,7 @@ internal sealed class RelationRouter(Database database, Settings settings, Catal
         string[] identity = table.Relation.IdentityColumns;
         table.Layout = layout;
         table.KeyOutsideIdentity = identity.Length == 0 ? null : layout.RecordKey.Except(identity).FirstOrDefault();
-        table.Reselection = settings.Reselect is { } reselect ? new(database, reselect, rules, layout) : null;
+        table.ReselectedCells = Reselection.CellsOf(layout, settings.Reselect);
     }
 
     // The catalog may be newer than the change, so the key is the one of the change's time.

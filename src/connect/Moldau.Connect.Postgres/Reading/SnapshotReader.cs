@@ -185,7 +185,10 @@ internal sealed class SnapshotReader : IAsyncDisposable
         if (held is { } previous)
             Add(previous, MarkOf(previous, isLastOfTable: isFirstOfTable));
         if (isFirstOfTable)
+        {
             middleSource = null;
+            States.NoteRecords(table.FullName);
+        }
         bool isFirst = isFirstOfTable && latest.Row == 0;
         // A row that has changed since the first attempt can lie before the stored position.
         latest = latest with { Row = Math.Max(ctid, latest.Row), Tables = States.Stored };

@@ -22,8 +22,8 @@ internal sealed class StreamedTable(Relation relation)
     /// <summary>Gets or sets whether the target has <c>REPLICA IDENTITY FULL</c> and partitions.</summary>
     public bool IsFullExpected { get; set; }
 
-    /// <summary>Gets or sets what reads values again that a change lacks, or null.</summary>
-    public Reselection? Reselection { get; set; }
+    /// <summary>Gets or sets the cells that the post-processor reads again if a change lacks their values.</summary>
+    public int[] ReselectedCells { get; set; } = [];
 
     public object?[] Cells { get; } = new object?[relation.Columns.Count];
 
@@ -35,9 +35,6 @@ internal sealed class StreamedTable(Relation relation)
     /// <summary>Gets the cells with a TOAST value that the change has left as it was, and therefore lacks.</summary>
     public List<int> Unchanged { get; } = [];
 
-    /// <summary>Gets the texts of the new row's cells that <see cref="Reselection"/> needs to find it.</summary>
-    public Dictionary<int, string> KeyTexts { get; } = [];
-
     /// <summary>Parses the message of an insert, update or delete.</summary>
     public void Parse(ReadOnlySpan<byte> bytes)
     {
@@ -45,12 +42,33 @@ internal sealed class StreamedTable(Relation relation)
         char kind = message.Tag();
         message.Id();
         Unchanged.Clear();
-        KeyTexts.Clear();
         HasOld = message.Next is 'K' or 'O';
         if (HasOld)
             ParseRow(ref message, OldCells, isOld: true);
         if (kind != 'D')
             ParseRow(ref message, Cells, isOld: false);
+    }
+
+    /// <summary>Returns PostgreSQL's texts of some cells after the change that was parsed last. One without a value is null.</summary>
+    public string?[] TextsOf(int[] wanted, ReadOnlySpan<byte> bytes)
+    {
+        var texts = new string?[wanted.Length];
+        MessageReader message = new(bytes);
+        message.Bytes(5); // The kind of change, and the table.
+        // An unchanged TOAST value is only in the old row.
+        for (int row = HasOld ? 0 : 1; row < 2; row++)
+        {
+            message.Bytes(3);
+            for (int cell = 0; cell < Cells.Length; cell++)
+            {
+                char form = message.Tag();
+                ReadOnlySpan<byte> text = form == 't' ? message.Bytes(message.Int32()) : default;
+                int place = wanted.IndexOf(cell);
+                if (place >= 0 && form != 'u')
+                    texts[place] = form == 't' ? Encoding.UTF8.GetString(text) : null;
+            }
+        }
+        return texts;
     }
 
     /// <summary>Puts the placeholder into the cells that still lack their value.</summary>
@@ -69,10 +87,7 @@ internal sealed class StreamedTable(Relation relation)
             char form = message.Tag();
             if (form == 't')
             {
-                ReadOnlySpan<byte> text = message.Bytes(message.Int32());
-                cells[cell] = layout.Parse(cell, text, isOld);
-                if (Reselection?.IsKey(cell) == true)
-                    KeyTexts[cell] = Encoding.UTF8.GetString(text);
+                cells[cell] = layout.Parse(cell, message.Bytes(message.Int32()), isOld);
                 continue;
             }
             bool isUnchanged = form == 'u' && !isOld;

@@ -45,11 +45,15 @@ internal sealed class Survey
     /// <summary>Gets a transaction id from which on nothing had committed at <see cref="Lsn"/>.</summary>
     public long NextXid { get; private set; }
 
+    /// <summary>Gets the transactions that the survey shows.</summary>
+    public XidHorizon Horizon { get; private set; } = null!;
+
     /// <summary>Reads the catalog in a transaction of its own.</summary>
     public static async Task<Survey> TakeAsync(Database database, Settings settings, CancellationToken cancellation)
     {
         await database.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL jit = off", cancellation);
         Survey survey = await ReadAsync(database, settings, cancellation);
+        survey.Horizon = (await Visibility.ReadAsync(database, cancellation)).Horizon;
         await database.ExecuteAsync("COMMIT", cancellation);
         survey.Lsn = await database.CurrentLsnAsync(cancellation);
         survey.NextXid = Database.Number(await database.ScalarAsync("SELECT txid_snapshot_xmax(txid_current_snapshot())", cancellation));

@@ -40,7 +40,8 @@ internal sealed class Table
           (SELECT xmin FROM pg_attribute WHERE attrelid = c.oid AND attnum = -1),
           (SELECT xmin FROM pg_depend
             WHERE classid = 'pg_class'::regclass AND objid = c.oid AND refclassid = 'pg_namespace'::regclass LIMIT 1),
-          h.inhparent, h.xmin, c.relispartition, row_security_active(c.oid), has_any_column_privilege(c.oid, 'SELECT')
+          h.inhparent, h.xmin, c.relispartition, row_security_active(c.oid), has_any_column_privilege(c.oid, 'SELECT'),
+          c.reltoastrelid
         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
           LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
             AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident)
@@ -84,6 +85,7 @@ internal sealed class Table
         isPartition = row[18] == "t";
         HasRowSecurity = row[19] == "t";
         MaySelect = row[20] == "t";
+        Toast = Database.Number(row[21]);
     }
 
     public long Oid { get; }
@@ -102,6 +104,9 @@ internal sealed class Table
 
     /// <summary>Gets the number of the table's file. It equals <see cref="Oid"/> until the table is truncated or rewritten.</summary>
     public long File { get; }
+
+    /// <summary>Gets the OID of the table's TOAST table, or 0. Of the statements that replace the file, only <c>ALTER TABLE</c> changes it.</summary>
+    public long Toast { get; }
 
     public ReplicaIdentity Identity { get; }
 
@@ -162,6 +167,17 @@ internal sealed class Table
             table.Parent?.partitions.Add(table);
         }
         return [.. tables.OrderBy(static table => table.FullName, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Returns a condition for the rows of some partitions, with which a query of their root skips the others.</summary>
+    /// <remarks>It waits for the locks of the partitions, so call it in a transaction with <see cref="Database.LimitLockWait"/>.</remarks>
+    public static async Task<string> BoundsAsync(Database database, IEnumerable<Table> stores, CancellationToken cancellation)
+    {
+        string query = $"""
+            SELECT string_agg(coalesce(pg_get_partition_constraintdef(oid), 'true'), ' OR ') FROM pg_class
+            WHERE oid = ANY ({Database.Oids(stores)})
+            """;
+        return $"({await database.ScalarAsync(query, cancellation) ?? "false"})";
     }
 
     public static IdentityKind KindOf(char letter) =>

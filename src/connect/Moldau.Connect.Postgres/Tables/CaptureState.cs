@@ -11,8 +11,17 @@ namespace Moldau.Connect.Postgres;
 /// <param name="Memberships">The tokens of <see cref="Publication.MembershipsOf"/>.</param>
 internal sealed record StoreRecord(long Oid, long File, string[] Memberships)
 {
-    /// <summary>Gets whether the stream has had a truncation since the file was recorded.</summary>
-    public bool IsTruncated { get; init; }
+    /// <summary>Gets the <see cref="Table.Toast"/> that it had with that file.</summary>
+    public long Toast { get; init; }
+
+    /// <summary>Gets the moment of the last survey that saw the file, once a survey has found another one.</summary>
+    public XidHorizon? Surveyed { get; init; }
+
+    /// <summary>Gets whether no survey has seen the file, because it is the empty one with which the store was created.</summary>
+    public bool IsNew { get; init; }
+
+    /// <summary>Gets the transaction of the stream's last truncation since the file was recorded, or 0.</summary>
+    public long TruncatedXid { get; init; }
 }
 
 /// <summary>Represents the columns of a table that has masked or excluded ones, as they were while none of those was missing.</summary>
@@ -104,6 +113,9 @@ internal sealed record CaptureState(
 
     /// <summary>Gets the <see cref="Survey.NextXid"/> of the last survey.</summary>
     public long CheckedXid { get; init; }
+
+    /// <summary>Gets the <see cref="Survey.Horizon"/> of the last survey.</summary>
+    public XidHorizon? Surveyed { get; init; }
 
     public PublicationRecord? Publication { get; init; }
 

@@ -2,8 +2,7 @@ namespace Moldau.Connect.Postgres;
 
 /// <summary>Represents a store that has another file than the recorded one. The stream may still bring a truncation that explains it.</summary>
 /// <param name="Lsn">The LSN by which it would have.</param>
-/// <param name="CheckedXid">A transaction id from before the file has changed.</param>
-internal sealed record NewFile(string Table, Table Store, long Lsn, long CheckedXid);
+internal sealed record NewFile(string Table, Table Store, long Lsn);
 
 /// <summary>Compares the recorded tables with one survey, and records each gap that lies between the two.</summary>
 /// <param name="isTakeover">Whether the offset has no tables, because Debezium or an earlier release has written it.</param>
@@ -12,6 +11,7 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
     public const string PartitionGone = "A partition was detached or dropped, which gives no record.";
 
     private readonly long checkedXid = states.State.CheckedXid;
+    private readonly XidHorizon surveyed = states.State.Surveyed ?? survey.Horizon;
     private readonly PublicationRecord? before = states.State.Publication;
     private readonly List<NewFile> newFiles = [];
 
@@ -37,7 +37,7 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
             if (!record.IsGone && survey.FindCaptured(name) is null)
                 states.MarkGone(name, survey.Lsn);
         }
-        states.State = states.State with { CheckedXid = survey.NextXid };
+        states.State = states.State with { CheckedXid = survey.NextXid, Surveyed = survey.Horizon };
         return newFiles;
     }
 
@@ -109,12 +109,13 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
     {
         string name = table.FullName;
         bool isWhole = isNewName && IsNew(table) && table.Stores.All(store => IsStreamedFromCreation(store, table));
+        StoreRecord[] stores = [.. table.Stores.Select(store => isWhole ? FollowNew(store, table) : RecordOf(store, table))];
         states.Update(name, record =>
             record with
             {
                 Since = isWhole ? 0 : survey.Lsn,
                 HasRecords = record.HasRecords || isTakeover,
-                Stores = [.. table.Stores.Select(store => RecordOf(store, table))],
+                Stores = stores,
                 Key = table.Identity.Kind == IdentityKind.Full ? [.. table.Key] : null,
             }
         );
@@ -129,49 +130,52 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
         Dictionary<long, StoreRecord> earlier = recorded.ToDictionary(static store => store.Oid);
         List<StoreRecord> stores = [];
         foreach (Table store in table.Stores)
-        {
-            StoreRecord now = RecordOf(store, table);
-            if (!earlier.Remove(store.Oid, out StoreRecord? was))
-            {
-                if (!IsStreamedFromCreation(store, table))
-                    states.MarkUnread(table.FullName, $"The partition {store} was attached.", store.Oid);
-            }
-            else if (
-                settings.IsStreaming
-                && !IsOtherPublication
-                && was.Memberships.Length > 0
-                && !was.Memberships.Intersect(now.Memberships).Any()
-            )
-            {
-                states.MarkGap(table.FullName, $"{store} has left the publication, and has joined it again.");
-            }
-            else if (was.File != 0 && was.File != now.File)
-            {
-                newFiles.Add(new(table.FullName, store, survey.Lsn, checkedXid));
-                now = now with { File = was.File, IsTruncated = was.IsTruncated };
-            }
-            stores.Add(now);
-        }
+            stores.Add(earlier.Remove(store.Oid, out StoreRecord? was) ? CompareStore(store, table, was) : AddPartition(store, table));
         if (earlier.Count > 0 && !settings.Skips(Operations.Truncate))
             states.MarkStale(table.FullName, PartitionGone);
         states.Update(table.FullName, record => record with { Stores = [.. stores] });
     }
 
+    private StoreRecord CompareStore(Table store, Table table, StoreRecord was)
+    {
+        StoreRecord now = RecordOf(store, table);
+        bool hasLeft = was.Memberships.Length > 0 && !was.Memberships.Intersect(now.Memberships).Any();
+        if (!hasLeft || !settings.IsStreaming || IsOtherPublication)
+            return Follow(store, table, was);
+        states.MarkGap(table.FullName, $"{store} has left the publication, and has joined it again.");
+        return now;
+    }
+
+    private StoreRecord AddPartition(Table store, Table table)
+    {
+        if (IsStreamedFromCreation(store, table))
+            return FollowNew(store, table);
+        states.MarkUnread(table.FullName, $"The partition {store} was attached.", store.Oid);
+        return RecordOf(store, table);
+    }
+
+    // The first file of a table has the number of its OID.
+    private StoreRecord FollowNew(Table store, Table table) => Follow(store, table, new(store.Oid, store.Oid, []) { IsNew = true });
+
+    // The record keeps the old file until a RewriteCheck has explained the new one.
+    private StoreRecord Follow(Table store, Table table, StoreRecord was)
+    {
+        StoreRecord now = RecordOf(store, table);
+        if (was.File == 0 || was.File == now.File)
+            return now;
+        newFiles.Add(new(table.FullName, store, survey.Lsn));
+        return was with { Memberships = now.Memberships, Surveyed = was.Surveyed ?? surveyed };
+    }
+
     private StoreRecord RecordOf(Table store, Table table) =>
-        new(store.Oid, store.File, survey.Publication?.MembershipsOf(store, table) ?? []);
+        new(store.Oid, store.File, survey.Publication?.MembershipsOf(store, table) ?? []) { Toast = store.Toast };
 
     private bool IsNew(Table table) => survey.IsSince(table.CreatedXid, checkedXid);
 
-    // Such a table needs no snapshot. One that still has its first file has never been unlogged.
+    // Such a table needs no snapshot, unless it has been rewritten.
     private bool IsStreamedFromCreation(Table store, Table table)
     {
-        if (
-            !settings.IsStreaming
-            || IsOtherPublication
-            || !IsNew(store)
-            || store.File != store.Oid
-            || before?.Oid != survey.Publication?.Oid
-        )
+        if (!settings.IsStreaming || IsOtherPublication || !IsNew(store) || before?.Oid != survey.Publication?.Oid)
             return false;
         bool wasBornAttached = store.Lineage.SkipLast(1).All(level => !IsNew(level) || level.AttachedXid == level.CreatedXid);
         if (survey.Publication is { IsForAll: true })

@@ -53,7 +53,7 @@ internal sealed class TableReport(Settings settings, ISourceTaskContext context,
             watch.Faults.WhyFlawed(table) ?? refusal,
             record.Withheld,
             record.Damage,
-            note is { IsFailure: true } ? note.Text : null
+            note is { IsFailure: true } ? $"The rows cannot be read. {watch.Faults.WhyUnreadable(table) ?? note.Text}" : null
         );
         string? stale = record.Stale is null ? null : StaleCause(name, record.Stale);
         if (isRead && lasting is null)

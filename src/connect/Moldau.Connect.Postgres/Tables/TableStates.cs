@@ -27,18 +27,22 @@ internal sealed class TableStates(Settings settings, TimeProvider time, CaptureS
             Set(table, change(record));
     }
 
+    /// <summary>Changes the records of a table's stores.</summary>
+    public void UpdateStores(string table, Func<StoreRecord, StoreRecord> change) =>
+        Update(table, record => record with { Stores = record.Stores?.Select(change).ToArray() });
+
     /// <summary>Records that the topic may lack rows or values. A snapshot of the table that is under way begins again.</summary>
     /// <param name="store">The OID of the only partition that is concerned, or null.</param>
     public void MarkUnread(string table, string cause, long? store = null)
     {
         Update(table, record => record with { Unread = cause, UnreadStores = UnreadStores(record, store), IsDeclined = false });
-        State = State with
-        {
-            Reads = State
-                .Reads.RemoveAll(read => read.Table == table && !read.IsAsked)
-                .ConvertAll(read => read.Table == table ? read with { Progress = null } : read),
-        };
+        State = State with { Reads = State.Reads.RemoveAll(read => read.Table == table && !read.IsAsked) };
+        RestartReads(table);
     }
+
+    /// <summary>Makes the snapshots of a table begin again.</summary>
+    public void RestartReads(string table) =>
+        State = State with { Reads = State.Reads.ConvertAll(read => read.Table == table ? read with { Progress = null } : read) };
 
     /// <summary>Records that the topic may have rows which the table has not.</summary>
     public void MarkStale(string table, string cause)
@@ -71,7 +75,13 @@ internal sealed class TableStates(Settings settings, TimeProvider time, CaptureS
 
     /// <summary>Records that all rows of a table are about to be read, or have been.</summary>
     public void MarkRead(string table) =>
-        Update(table, static record => record with { Unread = null, UnreadStores = null, IsDeclined = false, HasRecords = true });
+        Update(table, static record => record with { Unread = null, UnreadStores = null, IsDeclined = false });
+
+    /// <summary>Records that the topic of a table gets rows.</summary>
+    public void NoteRecords(string table) => Update(table, static record => record with { HasRecords = true });
+
+    /// <summary>Returns whether the topic of a table may lack rows that a snapshot is to bring.</summary>
+    public bool AwaitsRows(string table) => Find(table) is { Unread: not null } || State.Reads.Exists(read => read.Table == table);
 
     /// <summary>Forgets the values that records have lacked, at the beginning of a snapshot that sends all rows again.</summary>
     public void ClearDamage(string table) => Update(table, static record => record with { Damage = null, DamagedWith = null });

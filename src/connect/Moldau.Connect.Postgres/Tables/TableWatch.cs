@@ -1,5 +1,3 @@
-using Npgsql;
-
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Surveys the catalog, adapts the publication to it, and keeps the states of the tables up to date. Not thread-safe.</summary>
@@ -86,7 +84,7 @@ internal sealed class TableWatch
     public async Task BeginAgainAsync(string? gap, CancellationToken cancellation)
     {
         foreach (string table in States.State.Tables.Keys)
-            UpdateStores(table, static store => store with { File = 0 });
+            States.UpdateStores(table, static store => store with { File = 0 });
         States.State = States.State with { CheckedXid = 0 };
         await RefreshAsync(cancellation);
         if (gap is not null)
@@ -136,10 +134,10 @@ internal sealed class TableWatch
     }
 
     /// <summary>Records that the stream has a truncation of a table or partition, which explains its new files.</summary>
-    public void NoteTruncation(Target target, long oid)
+    public void NoteTruncation(Target target, long oid, uint xid)
     {
         HashSet<long> truncated = [oid, .. Survey.Find(oid)?.Stores.Select(static store => store.Oid) ?? []];
-        UpdateStores(target.FullName, store => truncated.Contains(store.Oid) ? store with { IsTruncated = true } : store);
+        States.UpdateStores(target.FullName, store => truncated.Contains(store.Oid) ? store with { TruncatedXid = xid } : store);
         newFiles.RemoveAll(file => truncated.Contains(file.Store.Oid));
         // The next survey reads the new files, after which a further rewrite shows.
         surveyedAt = null;
@@ -170,25 +168,14 @@ internal sealed class TableWatch
             );
     }
 
-    /// <summary>Finds out what the new files mean that the stream has passed without a truncation.</summary>
+    /// <summary>Finds out what the new files mean that the stream has passed.</summary>
     public async Task ExplainNewFilesAsync(long reachedLsn, CancellationToken cancellation)
     {
         foreach (NewFile file in newFiles.FindAll(file => file.Lsn <= reachedLsn))
         {
             newFiles.Remove(file);
-            try
-            {
-                Record(file, await RewriteProbe.ExplainAsync(database, file.Store, file.CheckedXid, cancellation));
-            }
-            catch (PostgresException failure)
-                when (failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable)
-            {
-                // The next survey finds the file again.
-            }
-            catch (PostgresException failure) when (Database.ConcernsStatement(failure))
-            {
-                Record(file, Rewrite.Replaced);
-            }
+            // If the check cannot tell yet, the next survey finds the file again.
+            await new RewriteCheck(settings, States, Survey, file).RunAsync(database, cancellation);
         }
     }
 
@@ -235,34 +222,4 @@ internal sealed class TableWatch
         else if (record.Stores is null)
             States.MarkGap(name, "Only some changes of the table have reached its topic.");
     }
-
-    private void Record(NewFile file, Rewrite rewrite)
-    {
-        bool isTruncationSent =
-            Survey.Publication?.Sent.HasFlag(Operations.Truncate) == true && Survey.SentAs(file.Store).Oid == file.Store.Oid;
-        bool wasTruncated = States.Find(file.Table)?.Stores?.Any(store => store.Oid == file.Store.Oid && store.IsTruncated) == true;
-        bool mayBeTruncation = wasTruncated || (!isTruncationSent && settings.Skips(Operations.Truncate));
-        switch (rewrite)
-        {
-            case Rewrite.NewValues:
-                States.MarkUnread(file.Table, $"{file.Store} was rewritten with other values.");
-                break;
-            case Rewrite.NewKeys:
-                States.MarkGap(file.Table, $"{file.Store} was rewritten, and its rows may have other keys.");
-                break;
-            case Rewrite.Empty when !isTruncationSent && !mayBeTruncation:
-                States.MarkStale(file.Table, $"{file.Store} was truncated, which the publication does not send.");
-                break;
-            case Rewrite.Replaced when !mayBeTruncation:
-                States.MarkGap(
-                    file.Table,
-                    $"The rows of {file.Store} were replaced outside the stream: it was truncated, unlogged or rebuilt."
-                );
-                break;
-        }
-        UpdateStores(file.Table, store => store.Oid == file.Store.Oid ? store with { File = file.Store.File, IsTruncated = false } : store);
-    }
-
-    private void UpdateStores(string table, Func<StoreRecord, StoreRecord> change) =>
-        States.Update(table, record => record with { Stores = record.Stores?.Select(change).ToArray() });
 }

@@ -1,0 +1,101 @@
+namespace Moldau.Connect.Postgres;
+
+/// <summary>Finds out what the new file of a store means for its topic. Statements that replace a file change rows without a record.</summary>
+/// <remarks>
+/// The catalog shows only the last of several rewrites. Each risk that it leaves open therefore counts, unless the rows rule it out.
+/// </remarks>
+internal sealed class RewriteCheck(Settings settings, TableStates states, Survey survey, NewFile file)
+{
+    private readonly Table store = file.Store;
+    private readonly TableRecord table = states.Find(file.Table)!;
+    private readonly StoreRecord was = states.Find(file.Table)!.Stores!.Single(each => each.Oid == file.Store.Oid);
+
+    [Flags]
+    private enum Risks
+    {
+        None = 0,
+
+        /// <summary>The store was unlogged for some time, so that changes of any kind are missing.</summary>
+        Unlogged = 1,
+
+        /// <summary>It was truncated, and the publication has not sent that.</summary>
+        Truncated = 2,
+
+        /// <summary>A column was altered or added, with a new value in each row.</summary>
+        NewValues = 4,
+
+        /// <summary>That has happened to a column of the key.</summary>
+        NewKeys = 8,
+    }
+
+    private bool IsTruncationSent => survey.Publication?.Sent.HasFlag(Operations.Truncate) == true && survey.SentAs(store).Oid == store.Oid;
+
+    // PostgreSQL refuses SET UNLOGGED for a table that a publication lists by name.
+    private bool WasListed => survey.Publication?.ListedBy(store) is { } xid && was.Surveyed!.Sees((uint)xid);
+
+    /// <summary>Records the new file, and its gap if it leaves one. It does nothing while the store is locked, or if it has changed again.</summary>
+    public async Task RunAsync(Database database, CancellationToken cancellation)
+    {
+        if (await RewriteProbe.ReadAsync(database, store, was.Surveyed!, cancellation) is not { } probe)
+            return;
+        Risks risks = RisksIn(probe);
+        if (risks != Risks.None)
+        {
+            if (await probe.SampleAsync(cancellation) is not { } oldest)
+                return;
+            Record(Remaining(risks, oldest));
+        }
+        StoreRecord explained = new(store.Oid, store.File, was.Memberships) { Toast = store.Toast };
+        states.UpdateStores(file.Table, each => each.Oid == store.Oid ? explained : each);
+    }
+
+    private Risks RisksIn(RewriteProbe probe)
+    {
+        Risks risks = Risks.None;
+        // The stream has had the truncation of a root, but not that of a single partition.
+        if (!IsTruncationSent && !settings.Skips(Operations.Truncate) && probe.FileXid != was.TruncatedXid)
+            risks |= Risks.Truncated;
+        if (was.Toast != 0 && was.Toast == store.Toast)
+            return risks;
+        if (!WasListed)
+            risks |= Risks.Unlogged;
+        if (probe.ChangedColumns.Length > 0)
+            risks |= Risks.NewValues;
+        if (probe.ChangedColumns.Intersect(store.Key).Any())
+            risks |= Risks.NewKeys;
+        return risks;
+    }
+
+    private Risks Remaining(Risks risks, OldestRow oldest)
+    {
+        bool wasEmptied = was.IsNew || was.TruncatedXid != 0 || (!IsTruncationSent && settings.Skips(Operations.Truncate));
+        return oldest switch
+        {
+            OldestRow.Surveyed => Risks.None,
+            OldestRow.None when !table.HasRecords => Risks.None,
+            OldestRow.None or OldestRow.AfterFile when wasEmptied => risks & Risks.Truncated,
+            _ => risks,
+        };
+    }
+
+    private void Record(Risks risks)
+    {
+        if (risks.HasFlag(Risks.Truncated) && table.HasRecords)
+            states.MarkStale(file.Table, $"{store} was truncated or rewritten, and the publication does not send its truncations.");
+        if (risks.HasFlag(Risks.Unlogged))
+            MarkGap($"{store} was rewritten, and may have been unlogged for some time, because the publication does not list it by name.");
+        else if (risks.HasFlag(Risks.NewKeys))
+            MarkGap($"{store} was rewritten, and its rows may have other keys.");
+        else if (risks.HasFlag(Risks.NewValues))
+            states.MarkUnread(file.Table, $"{store} was rewritten with other values.");
+    }
+
+    // A topic without records has no row too many.
+    private void MarkGap(string cause)
+    {
+        if (table.HasRecords)
+            states.MarkGap(file.Table, cause);
+        else
+            states.MarkUnread(file.Table, cause);
+    }
+}
