@@ -24,6 +24,7 @@ Action describe = args[0] switch
     "q5" => HottestAuction,
     "q8" => NewUsers,
     "words" => Words,
+    "copy" => Copy,
     _ => throw new ArgumentException($"no query \"{args[0]}\""),
 };
 describe();
@@ -87,6 +88,9 @@ void Words() =>
         .Count(RocksDb.As<string, long>("counts").With(texts, numbers).WithCachingEnabled())
         .ToStream()
         .To(output, texts, numbers);
+
+// For the tests of a rolling restart.
+void Copy() => app.Stream($"{args[1]}.lines", texts, texts).To(output, texts, texts);
 
 IKStream<long, T> Read<T>(string topic, ISerDes<T> values) => app.Stream($"{args[1]}.{topic}", numbers, values);
 

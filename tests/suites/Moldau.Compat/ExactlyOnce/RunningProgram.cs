@@ -4,7 +4,9 @@ using Moldau.Processes;
 namespace Moldau.Compat.ExactlyOnce;
 
 /// <summary>Represents a program that runs until it is stopped or killed, and can be started again. Not thread-safe.</summary>
-internal class RunningProgram(ProcessStartInfo start) : IAsyncDisposable
+/// <param name="start">The command.</param>
+/// <param name="keepsInput">Whether the standard input stays open, for a program that ends with it.</param>
+internal class RunningProgram(ProcessStartInfo start, bool keepsInput = false) : IAsyncDisposable
 {
     private const int LogLines = 60;
     private readonly Queue<string> _log = new();
@@ -31,7 +33,8 @@ internal class RunningProgram(ProcessStartInfo start) : IAsyncDisposable
         _isWanted = true;
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
-        _process.StandardInput.Close();
+        if (!keepsInput)
+            _process.StandardInput.Close();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Moldau.Compat.Adoption;
@@ -88,6 +89,37 @@ public sealed class StoppedCoordinatorTests
                 await TransactAsync(busy, consumer, ++offset);
             await change;
         }
+    }
+
+    [Fact]
+    public async Task A_producer_that_works_between_its_offsets_and_its_commit_keeps_its_connections()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var moldau = new MoldauProgram(MoldauProgram.BuiltExecutable());
+        await using var cluster = new MovingCluster(moldau);
+        await cluster.StartAsync(moldau, token);
+        using IAdminClient admin = cluster.Client.Admin();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = 1 }]);
+        using IConsumer<byte[], byte[]> consumer = cluster.Client.Consumer(Group).Build();
+        ConcurrentQueue<string> log = [];
+        using IProducer<byte[]?, byte[]?> producer = cluster.Client.Producer(
+            static config => (config.TransactionalId, config.Debug) = ("slow", "broker"),
+            (_, line) => log.Enqueue(line.Message)
+        );
+        producer.InitTransactions(Patience);
+        await TransactAsync(producer, consumer, 1);
+        log.Clear();
+
+        for (int offset = 2; offset <= 4; offset++)
+        {
+            producer.BeginTransaction();
+            producer.SendOffsetsToTransaction([new TopicPartitionOffset(Topic, 0, offset)], consumer.ConsumerGroupMetadata, Patience);
+            await Task.Delay(TimeSpan.FromSeconds(3), token);
+            producer.CommitTransaction(Patience);
+        }
+
+        Assert.DoesNotContain(log, static line => line.Contains("UP -> DOWN", StringComparison.Ordinal));
+        Assert.Equal(4, Assert.Single(consumer.Committed([new TopicPartition(Topic, 0)], Patience)).Offset.Value);
     }
 
     // Prints the duration of each call. With MOLDAU_EXE of another release, that gives a comparison.
