@@ -61,6 +61,25 @@ public sealed partial class PackageTests : IDisposable
 
     [Fact]
     [Trait("category", "long")]
+    public async Task The_installed_client_does_not_compile_a_null_array_as_memory()
+    {
+        await PackAsync("Moldau.Client");
+        string app = await WriteProjectAsync(
+            "Moldau.Client",
+            """
+            Moldau.Client.Producing.Producer<string, ReadOnlyMemory<byte>> producer = null!;
+            byte[]? tombstone = args.Length > 0 ? [1] : null;
+            await producer.ProduceAsync("alice", tombstone);
+            """
+        );
+
+        Finished built = await TryDotnetAsync("build", app, "-p:RunAnalyzersDuringBuild=true");
+
+        Assert.Contains("Program.cs(3,38): error MOLDAU100", built.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("category", "long")]
     public async Task A_program_with_the_installed_testing_package_runs_a_cluster()
     {
         await PackAsync("Moldau.Testing");
@@ -201,14 +220,18 @@ public sealed partial class PackageTests : IDisposable
     /// <summary>Builds a program from the first example of a page. Its first argument replaces the address of the broker.</summary>
     private async Task<string> BuildExampleAsync(string package, string page, string items = "")
     {
-        string app = Path.Combine(folder, "app"),
-            readme = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, page), Cancellation);
+        string readme = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, page), Cancellation),
+            code = Example().Match(readme).Groups[1].Value.Replace("\"127.0.0.1:9092\"", "args[0]", StringComparison.Ordinal),
+            app = await WriteProjectAsync(package, code, items);
+        await DotnetAsync("build", app, "-o", Path.Combine(app, "out"));
+        return Path.Combine(app, "out", "app.dll");
+    }
+
+    private async Task<string> WriteProjectAsync(string package, string code, string items = "")
+    {
+        string app = Path.Combine(folder, "app");
         Directory.CreateDirectory(app);
-        await File.WriteAllTextAsync(
-            Path.Combine(app, "Program.cs"),
-            Example().Match(readme).Groups[1].Value.Replace("\"127.0.0.1:9092\"", "args[0]", StringComparison.Ordinal),
-            Cancellation
-        );
+        await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), code, Cancellation);
         await File.WriteAllTextAsync(
             Path.Combine(app, "nuget.config"),
             $"""<configuration><packageSources><add key="packed" value="{Feed}" /></packageSources></configuration>""",
@@ -224,11 +247,12 @@ public sealed partial class PackageTests : IDisposable
             """,
             Cancellation
         );
-        await DotnetAsync("build", app, "-o", Path.Combine(app, "out"));
-        return Path.Combine(app, "out", "app.dll");
+        return app;
     }
 
-    private async Task DotnetAsync(params string[] arguments)
+    private async Task DotnetAsync(params string[] arguments) => (await TryDotnetAsync(arguments)).Succeeded();
+
+    private Task<Finished> TryDotnetAsync(params string[] arguments)
     {
         Dictionary<string, string> environment = new()
         {
@@ -240,7 +264,7 @@ public sealed partial class PackageTests : IDisposable
             ["RunAnalyzersDuringBuild"] = "false",
             ["DOTNET_TieredPGO"] = "0",
         };
-        (await ChildProcess.RunAsync("dotnet", arguments, environment: environment, timeout: Timeout, token: Cancellation)).Succeeded();
+        return ChildProcess.RunAsync("dotnet", arguments, environment: environment, timeout: Timeout, token: Cancellation);
     }
 
     [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
