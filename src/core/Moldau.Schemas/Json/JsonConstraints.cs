@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Json;
@@ -52,32 +51,4 @@ internal sealed class JsonConstraints
     /// <exception cref="SchemaException">The schema is invalid.</exception>
     public static JsonConstraints Read(JsonDocuments documents) =>
         new JsonConstraintsReader(documents).Read(documents.Root, new JsonConstraints());
-}
-
-/// <summary>Represents a pattern for values, which are too many for the counted steps of <see cref="JsonPattern"/>. Thread-safe.</summary>
-internal sealed class JsonTextPattern(string text)
-{
-    private readonly Regex? linear = Compile(text);
-
-    public string Text => text;
-
-    /// <exception cref="SchemaException">The pattern is invalid, or the match takes too long.</exception>
-    public bool IsMatch(ReadOnlySpan<char> value, SchemaBudget? budget)
-    {
-        budget?.Spend(value.Length);
-        return linear?.IsMatch(value) ?? new JsonPattern(text, budget ?? SchemaBudget.ForComparison()).IsMatch(value.ToString());
-    }
-
-    private static Regex? Compile(string text)
-    {
-        try
-        {
-            return new Regex(text, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
-        }
-        catch (Exception e) when (e is NotSupportedException or ArgumentException)
-        {
-            // For example a lookahead, or a class of characters that only Java has.
-            return null;
-        }
-    }
 }

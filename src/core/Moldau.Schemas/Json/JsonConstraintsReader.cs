@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Moldau.Schemas.Text;
 
@@ -11,33 +12,67 @@ internal sealed class JsonConstraintsReader(JsonDocuments documents)
     private readonly bool isModern = documents.IsModern;
     private readonly Dictionary<string, JsonConstraints> referenced = new(StringComparer.Ordinal);
 
+    // For each name of a dynamic anchor, its schema in the outermost resource on the way to the place that is being read.
+    private ImmutableSortedDictionary<string, JsonPlace> scope = ImmutableSortedDictionary.Create<string, JsonPlace>(
+        StringComparer.Ordinal
+    );
+
     public JsonConstraints Read(JsonPlace place, JsonConstraints target)
     {
         SchemaLimits.CheckStack();
+        ImmutableSortedDictionary<string, JsonPlace> outer = scope;
+        foreach ((string name, JsonPlace anchor) in documents.DynamicAnchorsAround(place))
+        {
+            documents.Chars.Spend(1);
+            if (!scope.ContainsKey(name))
+                scope = scope.Add(name, anchor);
+        }
+
+        ReadKeywords(place, target);
+        scope = outer;
+        return target;
+    }
+
+    private void ReadKeywords(JsonPlace place, JsonConstraints target)
+    {
         target.IsFalse = place.Schema.ValueKind == JsonValueKind.False;
         if (place.Schema.ValueKind != JsonValueKind.Object)
-            return target;
+            return;
         foreach (string keyword in References)
         {
             if (place.Schema.FindText(keyword) is { } reference)
-                target.All.Add(Follow(place, reference));
+                target.All.Add(Follow(place, reference, isDynamic: keyword != "$ref"));
         }
 
         // Earlier drafts ignore everything beside a reference.
         if (target.All.Count > 0 && !isModern)
-            return target;
+            return;
         ReadCommon(place, target);
         ReadScalar(place, target);
         ReadArray(place, target);
         ReadObject(place, target);
-        return target;
     }
 
-    private JsonConstraints Follow(JsonPlace place, string reference)
+    private JsonConstraints Follow(JsonPlace place, string reference, bool isDynamic)
     {
         if (reference.Contains("json-schema.org/draft", StringComparison.Ordinal))
             return new JsonConstraints();
         JsonPlace found = documents.Find(place, reference, out string name);
+        if (
+            isDynamic
+            && JsonDocuments.DynamicAnchorOf(found.Schema) is { } anchor
+            && reference.EndsWith($"#{anchor}", StringComparison.Ordinal)
+            && scope.TryGetValue(anchor, out JsonPlace outermost)
+        )
+        {
+            found = outermost;
+            name = $"dynamic {anchor}";
+        }
+
+        // The same schema has other constraints in another scope.
+        string bindings = string.Concat(scope.Select(static each => $" {each.Key}={each.Value.Base}"));
+        documents.Chars.Spend(bindings.Length);
+        name += bindings;
         if (referenced.TryGetValue(name, out JsonConstraints? known))
             return known;
         documents.Chars.Spend(JsonText.SizeOf(found.Schema));

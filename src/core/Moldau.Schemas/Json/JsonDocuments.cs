@@ -21,6 +21,9 @@ internal sealed class JsonDocuments
     private readonly Dictionary<string, JsonPlace> documents = new(StringComparer.Ordinal);
     private readonly Dictionary<string, JsonPlace> anchors = new(StringComparer.Ordinal);
 
+    // By the address of their resource.
+    private readonly Dictionary<string, List<(string Name, JsonPlace Place)>> dynamicAnchors = new(StringComparer.Ordinal);
+
     // The parts of documents through which references lead. A JsonElement finds a property or an item only by going through all.
     private readonly Dictionary<string, Node> walked = new(StringComparer.Ordinal);
 
@@ -60,6 +63,13 @@ internal sealed class JsonDocuments
     /// <summary>Returns the place within a schema.</summary>
     public JsonPlace Enter(JsonPlace place, JsonElement schema) =>
         new(schema, (IdOf(schema) is { } id ? Resolve(place.Base, id) : null) ?? place.Base);
+
+    /// <summary>Returns the <c>$dynamicAnchor</c> of a schema, or an empty name for <c>$recursiveAnchor</c>; null if it has neither.</summary>
+    public static string? DynamicAnchorOf(JsonElement schema) => schema.Flag("$recursiveAnchor") ? "" : schema.FindText("$dynamicAnchor");
+
+    /// <summary>Returns the schemas with a <see cref="DynamicAnchorOf"/> in the resource that contains a place.</summary>
+    public IReadOnlyList<(string Name, JsonPlace Place)> DynamicAnchorsAround(JsonPlace place) =>
+        dynamicAnchors.Count == 0 ? [] : dynamicAnchors.GetValueOrDefault(Key(place.Base), []);
 
     /// <summary>Returns the schema that a reference names.</summary>
     /// <param name="name">An unambiguous name of the schema.</param>
@@ -139,6 +149,13 @@ internal sealed class JsonDocuments
             return;
         if (IdOf(place.Schema) is not null)
             documents.TryAdd(Key(place.Base), place);
+        if (DynamicAnchorOf(place.Schema) is { } dynamic)
+        {
+            Chars.Spend(place.Base.AbsoluteUri.Length);
+            dynamicAnchors.TryAdd(Key(place.Base), []);
+            dynamicAnchors[Key(place.Base)].Add((dynamic, place));
+        }
+
         foreach (string keyword in (string[])["$anchor", "$dynamicAnchor", "$id", "id"])
         {
             if (place.Schema.FindText(keyword) is { } text && (keyword[^1] == 'r' || text.StartsWith('#')))

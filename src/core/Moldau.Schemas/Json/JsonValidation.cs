@@ -148,7 +148,7 @@ internal readonly struct JsonValidation(SchemaBudget? budget)
 
     private JsonViolation? CheckArray(JsonConstraints schema, Utf8JsonReader value, HashSet<int>? evaluated)
     {
-        HashSet<string>? seen = schema.HasUniqueItems ? [] : null;
+        HashSet<JsonElement>? seen = schema.HasUniqueItems ? new(new JsonEquality(budget)) : null;
         int count = 0,
             contained = 0;
         for (Utf8JsonReader item = value; item.Read() && item.TokenType != JsonTokenType.EndArray; Skip(ref item), count++)
@@ -170,7 +170,7 @@ internal readonly struct JsonValidation(SchemaBudget? budget)
                     return violation;
             }
 
-            if (seen?.Add(JsonText.KeyOf(ElementOf(item))) == false)
+            if (seen?.Add(ElementOf(item)) == false)
                 return At(item, "violates uniqueItems");
         }
 
@@ -233,9 +233,12 @@ internal readonly struct JsonValidation(SchemaBudget? budget)
             JsonTokenType.Null => "null",
             _ => "string",
         };
-        return types.Contains(type)
-            || (type == "number" && types.Contains("integer") && (value.TryGetInt64(out _) || double.IsInteger(value.GetDouble())));
+        return types.Contains(type) || (type == "number" && types.Contains("integer") && (value.TryGetInt64(out _) || IsWhole(value)));
     }
+
+    // A double drops the fraction of a large number, and a decimal rounds a tiny one to 0.
+    private static bool IsWhole(Utf8JsonReader number) =>
+        double.IsInteger(number.GetDouble()) && (!number.TryGetDecimal(out decimal exact) || decimal.IsInteger(exact));
 
     private bool IsAmong(ReadOnlySpan<JsonElement> choices, Utf8JsonReader value)
     {

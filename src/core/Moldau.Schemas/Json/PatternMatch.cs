@@ -104,28 +104,27 @@ internal sealed class PatternMatch(int[] text, SchemaBudget steps)
         {
             List<PatternState> ends = [];
             HashSet<(PatternState, int)> visited = [];
-            Continue(start, 0);
-            return ends.Count > 1 ? [.. ends.Distinct()] : ends;
-
-            void Continue(PatternState state, int count)
+            // Not recursive, because a long value has as many repetitions. What is preferred is pushed last.
+            Stack<(PatternState State, int Count, bool IsEnd)> pending = new([(start, 0, false)]);
+            while (pending.TryPop(out (PatternState State, int Count, bool IsEnd) step))
             {
+                (PatternState state, int count, bool isEnd) = step;
+                if (isEnd)
+                    ends.Add(state);
                 // Without a maximum, all counts from the minimum on are alike.
-                if (!visited.Add((state, max is null ? Math.Min(count, min) : count)))
-                    return;
-                if (isLazy && count >= min)
-                    ends.Add(state);
-                foreach (PatternState next in count == max ? [] : match.Run(part, state))
-                {
-                    // What matches nothing can be repeated as often as is needed.
-                    if (next.Position == state.Position)
-                        ends.Add(next);
-                    else
-                        Continue(next, count + 1);
-                }
-
+                if (isEnd || !visited.Add((state, max is null ? Math.Min(count, min) : count)))
+                    continue;
                 if (!isLazy && count >= min)
-                    ends.Add(state);
+                    pending.Push((state, count, true));
+                List<PatternState> further = count == max ? [] : match.Run(part, state);
+                // What matches nothing can be repeated as often as is needed.
+                for (int i = further.Count - 1; i >= 0; i--)
+                    pending.Push((further[i], count + 1, further[i].Position == state.Position));
+                if (isLazy && count >= min)
+                    pending.Push((state, count, true));
             }
+
+            return ends.Count > 1 ? [.. ends.Distinct()] : ends;
         };
 
     private List<PatternState> RunFromAll(PatternPart part, List<PatternState> starts) =>

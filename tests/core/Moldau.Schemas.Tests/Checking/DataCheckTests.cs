@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Moldau.Schemas.Checking;
 
 namespace Moldau.Schemas.Tests.Checking;
@@ -50,6 +51,54 @@ public sealed class DataCheckTests
     [InlineData("""{"a":1,"b":2,"\ud800":3}""", "surrogate")]
     public void JSON_is_checked(string json, string? reason) =>
         Check(SchemaType.Json, """{"properties":{"a":{"type":"integer"}},"required":["a","b"]}""", Encoding.UTF8.GetBytes(json), reason);
+
+    [Theory]
+    [InlineData(@"^\w+$", "Miller_2", true)]
+    [InlineData(@"^\w+$", "Müller", false)]
+    [InlineData(@"^[\w-.ü]+$", "Müller-2.", true)]
+    [InlineData(@"^[\w-.]+$", "a/b", false)]
+    [InlineData(@"^\d+$", "٤٢", false)]
+    [InlineData(@"^[^\d]\W\D$", "٤ü٢", true)]
+    [InlineData(@"^\p{Letter}+$", "Müller", true)]
+    [InlineData(@"^\\d$", @"\d", true)]
+    [InlineData(@"^(?!x)\w+$", "Müller", false)]
+    public void Digits_and_word_characters_of_a_pattern_are_ASCII(string pattern, string text, bool matches) =>
+        Check(
+            SchemaType.Json,
+            new JsonObject { ["pattern"] = pattern }.ToJsonString(),
+            Encoding.UTF8.GetBytes(JsonValue.Create(text).ToJsonString()),
+            matches ? null : "does not match the pattern"
+        );
+
+    [Fact]
+    public void A_long_text_matches_a_pattern_with_a_lookahead() =>
+        Check(SchemaType.Json, """{"pattern":"^(?!x).+$"}""", Encoding.UTF8.GetBytes($"\"{new string('a', 100_000)}\""), null);
+
+    [Theory]
+    [InlineData("""{"uniqueItems":true}""", "[1,1.0]", "uniqueItems")]
+    [InlineData("""{"uniqueItems":true}""", """[{"a":0,"b":[]},{"b":[],"a":-0.0}]""", "uniqueItems")]
+    [InlineData("""{"uniqueItems":true}""", "[0.30000000000000000001,0.3]", null)]
+    [InlineData("""{"type":"integer"}""", "9007199254740993.5", "type integer")]
+    [InlineData("""{"type":"integer"}""", "1e30", null)]
+    public void JSON_numbers_count_by_their_exact_value(string schema, string json, string? reason) =>
+        Check(SchemaType.Json, schema, Encoding.UTF8.GetBytes(json), reason);
+
+    [Theory]
+    [InlineData("""{"skus":["a"],"counts":[1]}""", null)]
+    [InlineData("""{"skus":[1]}""", "$.skus[0] does not have the type string")]
+    [InlineData("""{"counts":["a"]}""", "$.counts[0] does not have the type integer")]
+    public void A_dynamic_reference_leads_to_the_outermost_anchor(string json, string? reason) =>
+        Check(
+            SchemaType.Json,
+            """
+            {"$schema":"https://json-schema.org/draft/2020-12/schema",
+             "properties":{"skus":{"$id":"skus","$ref":"page","$defs":{"own":{"$dynamicAnchor":"entry","type":"string"}}},
+                           "counts":{"$id":"counts","$ref":"page","$defs":{"own":{"$dynamicAnchor":"entry","type":"integer"}}}},
+             "$defs":{"page":{"$id":"page","items":{"$dynamicRef":"#entry"},"$defs":{"any":{"$dynamicAnchor":"entry"}}}}}
+            """,
+            Encoding.UTF8.GetBytes(json),
+            reason
+        );
 
     [Fact]
     public void A_JSON_schema_with_exponential_work_ends_at_the_budget() =>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using global::Avro.Generic;
 using global::Avro.IO;
 using Google.Protobuf;
@@ -15,7 +16,7 @@ using Moldau.Schemas.Tests.Protobuf.Protos;
 namespace Moldau.Schemas.Tests.Checking;
 
 /// <summary>Mutates valid payloads, and compares the content check with Apache.Avro, Google.Protobuf and JsonSchema.Net.</summary>
-public sealed class LibraryAgreementTests
+public sealed partial class LibraryAgreementTests
 {
     private const int MutantsPerSeed = 50;
 
@@ -128,10 +129,14 @@ public sealed class LibraryAgreementTests
     private bool CompareProtobuf(byte[] data, int seed)
     {
         string? objection = Proto.Objection(data, DataCheck.NewBudget());
-        // In the entry of a map, the library for .NET skips the wire types 6 and 7, which do not exist.
-        return objection?.Contains("is no tag of a field", StringComparison.Ordinal) != true
+        return (objection is null || !StricterThanProtobuf().IsMatch(objection))
             && Agree(objection, Succeeds(() => Order.Parser.ParseFrom(data)), data, seed);
     }
+
+    // The library for .NET skips the wire types 6 and 7, which do not exist, in the entry of a map. It also cuts a length to 32 bits, and
+    // takes a packed field for empty if the rest is negative.
+    [GeneratedRegex(@"is no tag of a field|expected \d{10,} bytes")]
+    private static partial Regex StricterThanProtobuf();
 
     private bool CompareJson(byte[] data, int seed)
     {
