@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Schemas.Checking;
@@ -20,6 +21,11 @@ internal sealed class PartCheck(SchemaView view, string topic, string part, Subj
     // The schema, or with a strategy of record names its type, that was last found under its subject.
     private object? admitted;
 
+    // The numeric id with which a record needs no further check; outside the range of ids until there is one.
+    private long sufficientId = long.MinValue;
+
+    private string ContextNote => view.HasOtherContexts ? " (only its default context counts)" : "";
+
     private string TopicSubject => field ??= $"{topic}-{part}";
 
     public static PartCheck? Of(SchemaView view, string topic, string part, SubjectStrategy? strategy, SchemaDepth depth) =>
@@ -28,7 +34,13 @@ internal sealed class PartCheck(SchemaView view, string topic, string part, Subj
     /// <param name="data">The key or value.</param>
     /// <param name="marked">The bytes that begin with the id: those of the header, or else the data.</param>
     /// <param name="isInHeader">Whether the id is in a header.</param>
-    public string? Objection(ReadOnlySpan<byte> data, ReadOnlySpan<byte> marked, bool isInHeader)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public string? Objection(ReadOnlySpan<byte> data, ReadOnlySpan<byte> marked, bool isInHeader) =>
+        marked is [0, _, _, _, _, ..] && BinaryPrimitives.ReadInt32BigEndian(marked[1..]) == sufficientId
+            ? null
+            : Check(data, marked, isInHeader);
+
+    private string? Check(ReadOnlySpan<byte> data, ReadOnlySpan<byte> marked, bool isInHeader)
     {
         if (!TryReadId(ref marked, out SchemaId id))
             return WithoutId(data, isInHeader);
@@ -39,10 +51,13 @@ internal sealed class PartCheck(SchemaView view, string topic, string part, Subj
         }
 
         if (last is null)
-            return $"the {part} has the schema id {id}, which is not in the schema registry";
+            return $"the {part} has the schema id {id}, which is not in the schema registry{ContextNote}";
         if (strategy == SubjectStrategy.Topic && Admit(last, last, typeName: null) is { } foreign)
             return foreign;
-        return strategy == SubjectStrategy.Topic && budget is null ? null : CheckType(last, data, marked, isInHeader);
+        if (strategy != SubjectStrategy.Topic || budget is not null)
+            return CheckType(last, data, marked, isInHeader);
+        sufficientId = last.Id;
+        return null;
     }
 
     private static bool TryReadId(ref ReadOnlySpan<byte> bytes, out SchemaId id)

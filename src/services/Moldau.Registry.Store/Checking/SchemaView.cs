@@ -24,6 +24,9 @@ internal sealed class SchemaView(SchemaRegistry registry) : ISchemaView
 
     public SchemaRegistry Registry => registry;
 
+    /// <summary>Gets whether the registry has further contexts, whose schemas no check uses.</summary>
+    public bool HasOtherContexts => registry.State.Schemas.Contexts.Any(static each => each != SubjectName.DefaultContext);
+
     /// <inheritdoc/>
     public IRecordCheck CheckOf(string topic, SchemaValidation validation, bool isFinal) =>
         new BatchCheck(this, topic, validation, isFinal);
@@ -44,18 +47,19 @@ internal sealed class SchemaView(SchemaRegistry registry) : ISchemaView
 
     /// <summary>Returns the latest schema of a subject; null if it has none.</summary>
     public KnownSchema? FindLatest(string subject) =>
-        registry.State.LatestOf(new SubjectName(SubjectName.DefaultContext, Resolve(subject))) is { } latest
+        Resolve(subject) is { IsDefaultContext: true } meant && registry.State.LatestOf(meant) is { } latest
             ? Find(new SchemaId(latest.Id, null))
             : null;
 
     /// <summary>Returns whether a schema is a version of a subject, and is not deleted.</summary>
-    public bool IsRegistered(KnownSchema schema, string subject) => schema.Subjects.Contains(Resolve(subject));
+    public bool IsRegistered(KnownSchema schema, string subject) => schema.Subjects.Contains(Resolve(subject).FullName);
 
-    // Serializers that name an alias get the ids of the subject that it stands for.
-    private string Resolve(string subject) =>
-        registry.State.Settings.FindConfig(new SubjectName(SubjectName.DefaultContext, subject))?.TextOf("alias") is { Length: > 0 } meant
-            ? meant
-            : subject;
+    // Serializers that name an alias get the ids of the subject that it stands for. In another context, the same ids mean other schemas.
+    private SubjectName Resolve(string subject)
+    {
+        var named = new SubjectName(SubjectName.DefaultContext, subject);
+        return registry.State.Settings.FindConfig(named)?.TextOf("alias") is { Length: > 0 } meant ? SubjectName.Parse(meant) : named;
+    }
 }
 
 /// <summary>Represents a registered schema. It is parsed when a check first needs its types. Thread-safe.</summary>
