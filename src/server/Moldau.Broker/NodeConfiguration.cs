@@ -161,6 +161,8 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
                         "a topic policy is a dynamic config: set it with 'moldau apply' or 'moldau config set cluster'"
                     )
                 );
+            else if (SchemaKeys.ObjectionForBrokers(name, given[name]) is { } unenforced)
+                complaints.Add(new ConfigException(name, given[name], unenforced));
             else if (ForeignKeys.LikelyMeant(name, catalog) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));
             else

@@ -6,6 +6,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Configuration;
@@ -120,6 +121,10 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
 
         return null;
     }
+
+    /// <summary>Returns a judge of the topics in an image, which inherit the defaults of this node.</summary>
+    public PolicyJudge JudgeOf(MetadataImage image) =>
+        new(image, TopicPolicies.Of(image), LayersOf(image.Configs).Topic(ImmutableDictionary<string, string>.Empty).Text);
 
     /// <summary>Returns the node's configuration in an image, by source.</summary>
     public ConfigLayers LayersOf(ConfigurationsImage image)

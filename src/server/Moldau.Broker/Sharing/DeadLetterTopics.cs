@@ -36,6 +36,8 @@ internal sealed class DeadLetterTopics(DynamicConfig config, MetadataCache metad
                 : $"topic {topic} does not exist, and {ShareGroupKeys.ErrorsDeadletterqueueAutoCreateTopicsEnable.Name} is false";
         if (MirrorRules.IsReadOnly(image, topic))
             return MirrorRules.Explain(image, topic);
+        if (SchemaKeys.Of(image.Configs.Of(ConfigResource.Topic(topic))) is not null)
+            return $"topic {topic} has schema validation, which would refuse the dead letters that are invalid";
         return
             image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(Enable.Name, out string? text)
             && Enable.Takes(text)

@@ -76,9 +76,8 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             };
         }
 
-        // A deleted key returns to the default that its policy declares. Without one, the value that it inherits is judged.
         if (PolicyOf(resource, judge) is { } policy)
-            FillRemoved(values, current, policy.Defaults.ContainsKey, own => policy.DefaultsFor(resource.Name, judge.ValuesOf(own)));
+            FillRemoved(values, current, key => ReturnsToDefault(key, policy, judge), own => judge.DefaultsFor(resource.Name, own));
         return Apply(resource, current, values, origin, judge, records);
     }
 
@@ -163,19 +162,25 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         }
 
         if (PolicyOf(resource, judge) is { } policy)
-            FillRemoved(values, current, policy.Governs, own => policy.DefaultsFor(resource.Name, judge.ValuesOf(own)));
+            FillRemoved(values, current, policy.Governs, own => judge.DefaultsFor(resource.Name, own));
         return Apply(resource, current, values, ConfigOrigin.User, judge, records);
     }
 
     private static TopicPolicy? PolicyOf(ConfigResource resource, PolicyJudge judge) =>
         resource.Type == ConfigResourceType.Topic ? judge.Policies.For(resource.Name) : null;
 
+    // An inherited value that the bound allows is stored, because the defaults of the brokers may differ or change. Any other is refused.
+    private static bool ReturnsToDefault(string deleted, TopicPolicy policy, PolicyJudge judge) =>
+        policy.Defaults.ContainsKey(deleted)
+        || !policy.Bounds.TryGetValue(deleted, out ConfigBound? bound)
+        || bound.Allows(judge.ValuesOf(ImmutableDictionary<string, string>.Empty)[bound.Key]);
+
     // Only keys that the topic has lose their value. A default for any other could delete records of a topic that is older than its policy.
     private static void FillRemoved(
         SortedDictionary<string, string?> values,
         ImmutableSortedDictionary<string, string> current,
         Predicate<string> isFilled,
-        Func<ImmutableSortedDictionary<string, string>, ImmutableSortedDictionary<string, string>> defaultsFor
+        Func<ImmutableSortedDictionary<string, string>, IReadOnlyDictionary<string, string>> defaultsFor
     )
     {
         ImmutableSortedDictionary<string, string> left = current;
@@ -221,7 +226,13 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             invalid = MirrorRules.CheckChange(current, proposed, origin == ConfigOrigin.Node);
         if (!invalid.IsFailure)
             invalid = CheckEnforced(resource, current, proposed);
-        if (!invalid.IsFailure && origin != ConfigOrigin.Creation && PolicyOf(resource, judge) is not null)
+        // No policy holds up the failover of a mirror.
+        if (
+            !invalid.IsFailure
+            && origin != ConfigOrigin.Creation
+            && PolicyOf(resource, judge) is not null
+            && !values.Keys.All(MirrorRules.IsKey)
+        )
             invalid = Judge(resource.Name, proposed, judge);
         if (!invalid.IsFailure)
             records.AddRange(changed);

@@ -170,9 +170,7 @@ internal sealed class TopicCreation(
     // The records of a restored or mirrored topic exist already, and no default retention may delete them.
     private static void AddDefaults(string topic, SortedDictionary<string, string> own, PolicyJudge judge, bool hasRecords)
     {
-        if (judge.Policies.For(topic) is not { } policy)
-            return;
-        foreach ((string key, string value) in policy.DefaultsFor(topic, judge.ValuesOf(own)))
+        foreach ((string key, string value) in judge.DefaultsFor(topic, own))
         {
             if (!hasRecords || key is not ("retention.ms" or "retention.bytes" or "cleanup.policy"))
                 own[key] = value;

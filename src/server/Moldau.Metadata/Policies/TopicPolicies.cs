@@ -61,6 +61,16 @@ public sealed class TopicPolicies
         return null;
     }
 
+    /// <summary>Returns those of some topics to which a policy of this set applies.</summary>
+    public IEnumerable<string> Among(IEnumerable<string> topics, TopicPolicy policy)
+    {
+        IReadOnlyList<string> prefixes = policy.Prefixes;
+        return from name in topics
+            where name.StartsWith(prefixes[0], StringComparison.Ordinal) || name.StartsWith(prefixes[^1], StringComparison.Ordinal)
+            where ReferenceEquals(For(name), policy)
+            select name;
+    }
+
     /// <summary>Returns the team whose prefix a topic has, also if a longer prefix has a policy without a team; null if there is none.</summary>
     public string? TeamOf(string topic) =>
         Array.Find(byPrefix, each => each.Policy.Team is not null && topic.StartsWith(each.Prefix, StringComparison.Ordinal)).Policy?.Team;

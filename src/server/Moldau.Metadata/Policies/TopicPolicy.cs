@@ -6,7 +6,7 @@ namespace Moldau.Metadata.Policies;
 
 /// <summary>
 /// Represents the bounds and defaults for the topics with a prefix (docs/reference/topic-policies.md). <see cref="PolicyText"/> has its
-/// stored form, and <see cref="PolicyJudge"/> adds the totals. Immutable.
+/// stored form, and <see cref="PolicyTally"/> adds the totals. Immutable.
 /// </summary>
 /// <param name="Prefix">The prefix; empty for all topics.</param>
 public sealed record TopicPolicy(string Prefix)
@@ -50,6 +50,9 @@ public sealed record TopicPolicy(string Prefix)
     /// <summary>Gets the prefix, and that of its dead letter topics.</summary>
     public IReadOnlyList<string> Prefixes => Prefix.Length == 0 ? [Prefix] : [Prefix, DeadLetterPrefix + Prefix];
 
+    /// <summary>Gets whether the policy limits its topics together.</summary>
+    public bool HasTotals => (MaxPartitions ?? MaxBytes) is not null;
+
     /// <summary>Gets whether the policy only names a team.</summary>
     public bool IsEmpty =>
         this is { MinReplicas: null, MaxPartitions: null, MaxBytes: null, Bounds.Count: 0, Defaults.Count: 0, Unreadable: null };
@@ -85,7 +88,7 @@ public sealed record TopicPolicy(string Prefix)
         var filled = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (ConfigKey key in ConfigCatalog.Topic.Keys.Where(key => Governs(key.Name) && !given.Own.ContainsKey(key.Name)))
         {
-            if (!WouldShorten(key, topic, given) && DefaultOf(key, given) is { } value)
+            if (Applies(key, topic) && !WouldShorten(key, topic, given) && DefaultOf(key, given) is { } value)
                 filled[key.Name] = value;
         }
 
@@ -100,7 +103,7 @@ public sealed record TopicPolicy(string Prefix)
         bool grows = before is null || shape.Partitions > before.Partitions;
         if (shape.Factor < LeastFactor && (grows || shape.Factor < before!.Factor))
             yield return $"the replication factor is {shape.Factor}, and the policy '{Name}' requires at least {LeastFactor}";
-        foreach (ConfigBound bound in Bounds.Values)
+        foreach (ConfigBound bound in Bounds.Values.Where(each => Applies(each.Key, shape.Name)))
         {
             string? value = shape.Values[bound.Key];
             bool isUnlimited = ConfigBound.IsUnlimited(bound.Key, value);
@@ -138,10 +141,18 @@ public sealed record TopicPolicy(string Prefix)
             ? $". The policy can allow this for the topics of stream processors, with {PolicyText.UnlimitedStreamTopics}"
             : "";
 
+    // Some clients write the largest number for no limit.
+    private static bool IsEndless(string? retentionMs) => ConfigText.TryWhole(retentionMs ?? "", out long ms) && ms is < 0 or long.MaxValue;
+
+    // A dead letter has the schema of its source topic, or is the record that had none. Validation would refuse it.
+    private bool Applies(ConfigKey key, string topic) =>
+        !SchemaKeys.IsKey(key.Name)
+        || !topic.StartsWith(DeadLetterPrefix, StringComparison.Ordinal)
+        || Prefix.StartsWith(DeadLetterPrefix, StringComparison.Ordinal);
+
     // A limit by size deletes records however long they were meant to stay. Stream processors lose state that way.
     private bool WouldShorten(ConfigKey key, string topic, TopicValues given) =>
-        key == TopicKeys.RetentionBytes
-        && (IsExempt(topic) || ConfigBound.IsUnlimited(TopicKeys.RetentionMs, given.Own.GetValueOrDefault(TopicKeys.RetentionMs.Name)));
+        key == TopicKeys.RetentionBytes && (IsExempt(topic) || IsEndless(given.Own.GetValueOrDefault(TopicKeys.RetentionMs.Name)));
 
     private string? DefaultOf(ConfigKey key, TopicValues given)
     {

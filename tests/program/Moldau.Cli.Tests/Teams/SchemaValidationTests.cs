@@ -120,6 +120,22 @@ public sealed class SchemaValidationTests : IAsyncLifetime
         Assert.Equal(0, (await kafka.ProduceAsync(Json("""{"id":1}"""))).Offset);
     }
 
+    [Fact]
+    public async Task A_schema_of_another_context_admits_no_record()
+    {
+        await CreateAsync("orders", "moldau.schema.validation=json");
+        int id = await RegisterAsync(":.lab:orders-value", """{"required":["id"]}""", SchemaType.Json);
+        await RefusedAsync("only its default context counts", new("orders", default, Framed(id, """{"id":1}"""u8.ToArray())));
+
+        // In the default context, the same id is a schema that allows everything.
+        Assert.Equal(id, await RegisterAsync("other-value", "{}", SchemaType.Json));
+        using var http = new HttpClient();
+        using var alias = new StringContent("""{"alias":":.lab:orders-value"}""", Encoding.UTF8, "application/json");
+        (await http.PutAsync(new Uri($"{kafka.SchemaRegistryUrl}/config/orders-value"), alias, Cancellation)).EnsureSuccessStatusCode();
+        await RefusedAsync("not registered under the subject", new("orders", default, Framed(id, "{}"u8.ToArray())));
+        await RefusedAsync("has no schema", new("orders", default, "{}"u8.ToArray()));
+    }
+
     [Theory]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
@@ -161,6 +177,16 @@ public sealed class SchemaValidationTests : IAsyncLifetime
             Enumerable.Range(0, 300).Where(IsValid).Select(static i => $"{i}"),
             (await kafka.ReadAllAsync("orders")).Select(static each => each.Key)
         );
+    }
+
+    [Fact]
+    public async Task A_validated_topic_cannot_take_dead_letters()
+    {
+        await CreateAsync("dlq.orders", Ids);
+        KafkaException refusal = await Assert.ThrowsAsync<KafkaException>(() =>
+            kafka.Client.Admin.ShareGroups.SetDeadLetterTopicAsync("shop", "dlq.orders", cancellation: Cancellation)
+        );
+        Assert.Contains("has schema validation", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

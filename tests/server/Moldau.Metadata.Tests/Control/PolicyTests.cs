@@ -107,6 +107,8 @@ public sealed class PolicyTests
         SetPolicy("a.", "default.retention.bytes=50");
         Assert.Equal(ErrorCode.None, Create("a.kept", 1, 1, "retention.ms=-1"));
         Assert.Equal("-1 -", ValuesOf("a.kept", "retention.ms", "retention.bytes"));
+        Assert.Equal(ErrorCode.None, Create("a.longest", 1, 1, $"retention.ms={long.MaxValue}"));
+        Assert.Equal("-", ValuesOf("a.longest", "retention.bytes"));
 
         SetPolicy("a.", Sized);
         Assert.Equal(ErrorCode.PolicyViolation, Create("a.app-x-repartition", 1, 1, "retention.ms=-1"));
@@ -164,6 +166,29 @@ public sealed class PolicyTests
     }
 
     [Fact]
+    public void A_deleted_key_does_not_follow_the_defaults_of_the_brokers_out_of_its_bounds()
+    {
+        SetPolicy("billing.", Billing);
+        Create("billing.a", 1, 2, "max.message.bytes=500");
+        Assert.Equal(ErrorCode.None, Alter(ConfigResource.Topic("billing.a"), "max.message.bytes").Code);
+        Assert.Equal("1048588", ValuesOf("billing.a", "max.message.bytes"));
+    }
+
+    [Fact]
+    public void The_schema_validation_of_a_policy_leaves_out_dead_letter_topics()
+    {
+        SetPolicy("a.", "moldau.schema.validation=content");
+        Assert.Equal(ErrorCode.None, Create("a.x", 1, 1));
+        Assert.Equal(ErrorCode.None, Create("dlq.a.x", 1, 1));
+        Assert.Equal("content", ValuesOf("a.x", "moldau.schema.validation"));
+        Assert.Equal("-", ValuesOf("dlq.a.x", "moldau.schema.validation"));
+    }
+
+    [Fact]
+    public void Schema_validation_cannot_be_turned_on_as_a_default_of_the_brokers() =>
+        Assert.Contains("no default for a broker", Alter(ConfigResource.ClusterDefault, Validated).Message, StringComparison.Ordinal);
+
+    [Fact]
     public void An_older_topic_may_only_be_changed_towards_its_policy_and_gets_no_default()
     {
         Create("a.old", 1, 1, "retention.ms=9000");
@@ -180,11 +205,13 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void A_stored_policy_that_cannot_be_read_admits_nothing()
+    public void A_stored_policy_that_cannot_be_read_admits_only_moves()
     {
+        Create("a.old", 1, 1);
         MetadataRecord record = ConfigResource.ClusterDefault.RecordOf(PolicyKeys.KeyOf("a."), "later.entry=1");
         cluster.Run(new ControllerResult<string>([record], "", true));
         Assert.Contains("cannot be read", cluster.Create("a.x").ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.None, Move("a.old", 2));
     }
 
     [Fact]

@@ -15,6 +15,21 @@ public static class SchemaKeys
         Content = "content",
         Json = "json";
 
+    /// <summary>Returns whether a name is one of these keys.</summary>
+    public static bool IsKey(string name) =>
+        name == TopicKeys.SchemaDepth.Name
+        || name == TopicKeys.KeySchemaValidation.Name
+        || name == TopicKeys.ValueSchemaValidation.Name
+        || name == TopicKeys.KeySubjectStrategy.Name
+        || name == TopicKeys.ValueSubjectStrategy.Name;
+
+    /// <summary>Returns why brokers cannot have a value, with which Confluent's validate all topics; null if it switches nothing on.</summary>
+    public static string? ObjectionForBrokers(string key, string value) =>
+        TurnsOn(key, value)
+            ? "schema validation has no default for a broker, so nothing would be checked; set the key on the topics, or give it a default "
+                + "or a fixed value in a topic policy"
+            : null;
+
     /// <summary>Returns whether a value of a key switches a check on. One that cannot be read does, because it may be meant to.</summary>
     public static bool TurnsOn(string key, string value) =>
         key == TopicKeys.KeySchemaValidation.Name || key == TopicKeys.ValueSchemaValidation.Name

@@ -31,7 +31,7 @@ internal static class BrokerRules
                 continue;
             string? reason = DynamicKeys.Objection(name, value, isPerBroker, atStart.Catalog)
                 ?? ListenerObjection(name, value, atStart.File)
-                ?? ClassObjection(name, value)
+                ?? ProtectionObjection(name, value)
                 ?? PolicyObjection(name, value, isPerBroker, proposed);
             if (reason is not null)
                 return Invalid(reason);
@@ -51,8 +51,10 @@ internal static class BrokerRules
         return (CrossChecks.Objection(layers) ?? lag) is { } reason ? Invalid(reason.Message) : ApiError.None;
     }
 
-    private static string? ClassObjection(string name, string value) =>
-        GuardClasses.Objection(name, value) is { } reason ? new ConfigException(name, value, reason).Message : null;
+    private static string? ProtectionObjection(string name, string value) =>
+        (GuardClasses.Objection(name, value) ?? SchemaKeys.ObjectionForBrokers(name, value)) is { } reason
+            ? new ConfigException(name, value, reason).Message
+            : null;
 
     private static string? PolicyObjection(string name, string value, bool isPerBroker, IReadOnlyDictionary<string, string> proposed)
     {
