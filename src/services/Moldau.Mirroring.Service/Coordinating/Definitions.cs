@@ -58,7 +58,7 @@ internal static class Definitions
                 .Where(each => quiet.Allows(AclOperation.Describe, ResourceType.Topic, each)),
         ];
         foreach (SurveyedTopic topic in survey.Copied)
-            TopicConfigs.Of(topic.Source.Name, topic.Configs, definition.Configs, survey.NotCopied);
+            TopicConfigs.Of(topic.Source.Name, topic.Configs, definition, survey.NotCopied);
         // The caller becomes the owner, and has to learn which ACLs it lacks. The source's credentials show it these names anyway.
         var preview = new MirrorPreview(survey.ClusterId, topics, survey.NotCopied) { Warnings = warnings };
         return (mirror with { SourceClusterId = survey.ClusterId }, preview);

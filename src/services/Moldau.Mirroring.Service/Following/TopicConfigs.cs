@@ -40,17 +40,21 @@ internal static class TopicConfigs
         "moldau.",
     ];
 
+    private static readonly string[] OwnOfRecords = [TopicKeys.SchemaDepth.Name, TopicKeys.Owner.Name, TopicKeys.Description.Name];
+
     /// <summary>Returns whether a key describes a cluster and not the records, so that it is neither copied nor removed.</summary>
-    public static bool IsLocal(string key) => LocalPrefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+    public static bool IsLocal(string key) =>
+        !OwnOfRecords.Contains(key) && LocalPrefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Returns the configs of a topic, and adds those that are left out to a list.</summary>
     public static SortedDictionary<string, string> Of(
         string topic,
         IReadOnlyList<ConfigEntry> source,
-        IReadOnlyDictionary<string, string> overrides,
+        MirrorDefinition definition,
         List<NotCopied> skipped
     )
     {
+        IReadOnlyDictionary<string, string> overrides = definition.Configs;
         SortedDictionary<string, string> wanted = new(StringComparer.Ordinal);
         // Before Kafka 3.6 one key limits the timestamps in both directions.
         string? difference = source.FirstOrDefault(static each => each.Name == TimestampDifference)?.Value;
@@ -61,11 +65,7 @@ internal static class TopicConfigs
             bool isNeeded = origin == ConfigSource.DynamicTopic || Array.Exists(Always, each => each.Key == key);
             if (!isNeeded || value is null || key == TimestampDifference || overrides.ContainsKey(key) || MirrorRules.IsKey(key))
                 continue;
-            string? reason =
-                IsLocal(key) ? "it belongs to the cluster"
-                : !ConfigCatalog.Topic.TryGet(key, out ConfigKey? known) ? "Apache Kafka 4.4 does not have the key"
-                : known.Objection(value);
-            if (reason is null)
+            if (ObjectionTo(key, value, definition) is not { } reason)
                 wanted[key] = value;
             else
                 skipped.Add(new NotCopied(CopiedKind.Config, topic, $"{key}={value}: {reason}"));
@@ -77,16 +77,37 @@ internal static class TopicConfigs
     }
 
     /// <summary>Returns the changes that give a topic the wanted configs.</summary>
+    /// <param name="current">The configs that the topic has.</param>
+    /// <param name="wanted">The configs that it shall have.</param>
+    /// <param name="defaults">The values to which the topic's policy returns deleted keys.</param>
     public static List<Client.Admin.ConfigChange> Changes(
         IReadOnlyDictionary<string, string> current,
-        SortedDictionary<string, string> wanted
-    ) =>
+        SortedDictionary<string, string> wanted,
+        IReadOnlyDictionary<string, string> defaults
+    )
+    {
+        string? GoalOf(string key) => wanted.GetValueOrDefault(key) ?? defaults.GetValueOrDefault(key);
+        return
         [
-            .. wanted
-                .Where(each => current.GetValueOrDefault(each.Key) != each.Value)
-                .Select(static each => new Client.Admin.ConfigChange(each.Key, Client.Admin.ConfigOperation.Set, each.Value)),
-            .. current
-                .Keys.Where(key => !IsLocal(key) && !wanted.ContainsKey(key))
-                .Select(static key => new Client.Admin.ConfigChange(key, Client.Admin.ConfigOperation.Delete, null)),
+            .. from key in wanted.Keys.Union(current.Keys.Where(static key => !IsLocal(key)))
+            let goal = GoalOf(key)
+            where goal != current.GetValueOrDefault(key)
+            select new Client.Admin.ConfigChange(
+                key,
+                goal is null ? Client.Admin.ConfigOperation.Delete : Client.Admin.ConfigOperation.Set,
+                goal
+            ),
         ];
+    }
+
+    private static string? ObjectionTo(string key, string value, MirrorDefinition definition)
+    {
+        if (IsLocal(key))
+            return "it belongs to the cluster";
+        if (!ConfigCatalog.Topic.TryGet(key, out ConfigKey? known))
+            return "Apache Kafka 4.4 does not have the key";
+        return definition.Schemas is null && SchemaKeys.TurnsOn(key, value)
+            ? "without the source's schemas, all records would be refused after a promotion; use --schemas, or set the key with --config"
+            : known.Objection(value);
+    }
 }

@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Policies;
 using Moldau.Protocol;
 using ConfigChange = Moldau.Client.Admin.ConfigChange;
 
@@ -17,14 +18,21 @@ internal static class TopicFollower
     {
         HashSet<string> changed = [];
         List<NewTopic> creations = [];
+        PolicyJudge judge = host.Node.Context.DynamicConfig.JudgeOf(host.Image);
         foreach (SurveyedTopic topic in survey.Copied)
         {
             string name = topic.Source.Name;
-            SortedDictionary<string, string> wanted = TopicConfigs.Of(name, topic.Configs, mirror.Definition.Configs, survey.NotCopied);
+            SortedDictionary<string, string> wanted = TopicConfigs.Of(name, topic.Configs, mirror.Definition, survey.NotCopied);
             if (topic.Here is null)
-                creations.Add(Define(host, mirror, topic, wanted));
+                creations.Add(Define(host, mirror, topic, wanted, judge.Policies.For(name)));
             else if (
-                await ChangeAsync(host, survey, topic, ChangesOf(host.ConfigsOf(name), mirror.Definition, topic, wanted), cancellation)
+                await ChangeAsync(
+                    host,
+                    survey,
+                    topic,
+                    ChangesOf(host.ConfigsOf(name), mirror.Definition, topic, wanted, judge),
+                    cancellation
+                )
             )
                 changed.Add(name);
         }
@@ -47,10 +55,11 @@ internal static class TopicFollower
         IReadOnlyDictionary<string, string> current,
         MirrorDefinition definition,
         SurveyedTopic topic,
-        SortedDictionary<string, string> wanted
+        SortedDictionary<string, string> wanted,
+        PolicyJudge judge
     )
     {
-        List<ConfigChange> changes = TopicConfigs.Changes(current, wanted);
+        List<ConfigChange> changes = TopicConfigs.Changes(current, wanted, judge.DefaultsFor(topic.Source.Name, wanted));
         // A topic keeps the configs that the source has last shown.
         if (topic.Configs.Count == 0)
             changes.RemoveAll(each => !definition.Configs.ContainsKey(each.Name));
@@ -65,11 +74,17 @@ internal static class TopicFollower
     }
 
     // The configs are created with the topic, so that none of our defaults ever applies to a copied record.
-    private static NewTopic Define(MirrorHost host, Mirror mirror, SurveyedTopic topic, SortedDictionary<string, string> configs)
+    private static NewTopic Define(
+        MirrorHost host,
+        Mirror mirror,
+        SurveyedTopic topic,
+        SortedDictionary<string, string> configs,
+        TopicPolicy? policy
+    )
     {
         int partitions = topic.Source.Partitions.Count,
             atSource = topic.Source.Partitions.Max(static each => each.Replicas.Count),
-            byDefault = host.Node.Options.Values.Get(TopicDefaultKeys.DefaultReplicationFactor);
+            byDefault = Math.Max(host.Node.Options.Values.Get(TopicDefaultKeys.DefaultReplicationFactor), policy?.LeastFactor ?? 1);
         var source = new MirrorSource(mirror.Definition.Name, topic.Source.Id, partitions, [mirror.SourceClusterId, .. topic.Upstream]);
         (configs[TopicKeys.WriteMode.Name], configs[TopicKeys.MirrorSource.Name]) = ("mirror", source.ToString());
         short replicas = mirror.Definition.ReplicationFactor
