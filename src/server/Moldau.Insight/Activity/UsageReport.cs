@@ -6,7 +6,7 @@ public sealed record UsageReport
     /// <summary>Gets or sets the topics of which the broker has replicas, or has served clients.</summary>
     public IReadOnlyList<TopicUsage> Topics { get; set; } = [];
 
-    /// <summary>Gets or sets the policies of the topics that the reader may describe, or could if they existed.</summary>
+    /// <summary>Gets or sets the policies whose prefix the reader may describe, or the configs of one of their topics.</summary>
     public IReadOnlyList<PolicyUsage> Policies { get; set; } = [];
 }
 

@@ -19,7 +19,8 @@ internal static class UsageText
         (lastMs, topic.KnownSinceMs) switch
         {
             ({ } last, { } since) when last >= since => $"{Phrases.Time(nowMs - last)} ago",
-            (_, { } since) => $"not since {Date(since)}",
+            ({ } last, { } since) => $"not since {Date(since)}, seen {Phrases.Time(nowMs - last)} ago",
+            (null, { } since) => $"not since {Date(since)}",
             ({ } last, null) => $"{Phrases.Time(nowMs - last)} ago or later",
             _ => "unknown",
         };

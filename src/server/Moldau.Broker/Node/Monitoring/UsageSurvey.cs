@@ -19,8 +19,7 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
         Access quiet = reader with { IsQuiet = true };
         MetadataImage image = node.Metadata.Image;
         RateWindow window = reporter.Window;
-        ConfigValues inherited = node.DynamicConfig.LayersOf(image.Configs).Topic(new Dictionary<string, string>());
-        var judge = new PolicyJudge(image, TopicPolicies.Of(image), inherited.Text);
+        PolicyJudge judge = node.DynamicConfig.JudgeOf(image);
         ILookup<bool, TopicImage> byVisibility = image.Topics.All.ToLookup(topic => MayDescribe(quiet, topic.Name));
         ILookup<string, HostedPartition> hosted = storage.Partitions.All.ToLookup(static each => each.Name.Topic);
         ILookup<string, TieredLog> tiered = (tiering?.Monitor?.Report(window, int.MaxValue).Logs ?? []).ToLookup(static each => each.Topic);
@@ -39,6 +38,8 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
     }
 
     private static bool MayDescribe(Access reader, string topic) => reader.Allows(AclOperation.Describe, ResourceType.Topic, topic);
+
+    private static bool SeesConfigs(Access reader, string topic) => reader.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, topic);
 
     private static TopicUsage Measure(
         string topic,
@@ -77,7 +78,7 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
         if (judge.Policies.For(topic.Name) is not { } policy)
             return usage;
         TopicShape shape = judge.ShapeOf(topic.Name, topic.Partitions.Values);
-        bool seesConfigs = reader.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, topic.Name);
+        bool seesConfigs = SeesConfigs(reader, topic.Name);
         return usage with
         {
             Policy = policy.Name,
@@ -87,12 +88,12 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
         };
     }
 
-    // A total that includes hidden topics would tell of them.
+    // A total that includes hidden topics would tell of them, and a mere reader of one topic does not learn the limits of its team.
     private static IEnumerable<PolicyUsage> PoliciesOf(PolicyJudge judge, ILookup<bool, TopicImage> byVisibility, Access reader)
     {
-        HashSet<string?> NamesOf(bool isVisible) => [.. byVisibility[isVisible].Select(topic => judge.Policies.For(topic.Name)?.Name)];
-        HashSet<string?> seen = NamesOf(isVisible: true);
-        HashSet<string?> partial = NamesOf(isVisible: false);
+        HashSet<string?> NamesOf(IEnumerable<TopicImage> topics) => [.. topics.Select(topic => judge.Policies.For(topic.Name)?.Name)];
+        HashSet<string?> seen = NamesOf(byVisibility[true].Where(topic => SeesConfigs(reader, topic.Name)));
+        HashSet<string?> partial = NamesOf(byVisibility[false]);
         return from policy in judge.Policies.All
             where seen.Contains(policy.Name) || MayDescribe(reader, policy.Name)
             let use = partial.Contains(policy.Name) ? (PolicyUse?)null : judge.UseOf(policy)

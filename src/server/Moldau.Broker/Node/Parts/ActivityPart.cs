@@ -1,3 +1,4 @@
+using System.Numerics;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Insight;
@@ -16,13 +17,16 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
 {
     private const string Threads = "activity";
 
-    /// <summary>Maximum size of the file. A topic takes 65 bytes.</summary>
+    /// <summary>Maximum size of the file. A topic takes 76 bytes.</summary>
     private const int FileBytesMax = 128 * 1024 * 1024;
 
     private readonly Lock gate = new();
-    private TopicActivityLog? log;
+    private TopicActivityLog log = new();
     private Task saving = Task.CompletedTask;
-    private bool isStopped;
+    private TopicsImage? watched;
+
+    // Until all parts have started, the metadata may lack topics and replicas that the broker has.
+    private bool isServing;
 
     private long NowMs => node.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -30,17 +34,25 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
     public override Task StartAsync(CancellationToken cancellation) => node.Scheduler.RunBlocking(() => log = Load());
 
     /// <inheritdoc/>
-    public override void Sweep()
+    public override void AllStarted()
     {
-        MetadataImage image = node.Metadata.Image;
         lock (gate)
         {
-            if (isStopped || log is null)
+            isServing = true;
+            Sample();
+        }
+    }
+
+    /// <inheritdoc/>
+    public override void Sweep()
+    {
+        lock (gate)
+        {
+            if (!isServing)
                 return;
-            Sample(image, log);
-            log.Sweep(id => image.Topics.Find(id) is not null);
+            Sample();
             if (saving.IsCompleted && log.IsSaveDue)
-                saving = node.Scheduler.RunBlockingOn(Threads, Save);
+                saving = node.Scheduler.RunBlockingOn(Threads, () => Save(TopicActivityLog.NotStopped));
         }
     }
 
@@ -49,8 +61,9 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
     {
         lock (gate)
         {
-            Sample(image, log!);
-            return image.Topics.Ids.Values.ToDictionary(static id => id, log!.Of);
+            if (isServing)
+                Sample();
+            return image.Topics.Ids.Values.ToDictionary(static id => id, log.Of);
         }
     }
 
@@ -59,28 +72,51 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
     {
         lock (gate)
         {
-            isStopped = true;
-            if (!clean || log is null)
+            bool hasServed = isServing;
+            isServing = false;
+            if (!clean || !hasServed)
                 return;
-            Sample(node.Metadata.Image, log);
+            Sample();
         }
 
         await saving;
-        if (log.HasChanged)
-            await node.Scheduler.RunBlocking(Save);
+        if (!log.IsEmpty)
+            await node.Scheduler.RunBlocking(() => Save(node.BrokerEpoch));
     }
 
-    private void Sample(MetadataImage image, TopicActivityLog into)
+    private void Sample()
     {
         long nowMs = NowMs;
-        foreach (TopicImage each in image.Topics.All)
-            into.Watch(each.Id, nowMs, each.Partitions.Values.Any(partition => partition.Replicas.Contains(node.Options.NodeId)));
+        TopicsImage topics = node.Metadata.Image.Topics;
+        if (!ReferenceEquals(topics, watched))
+        {
+            foreach (TopicImage each in topics.All)
+                log.Watch(each.Id, nowMs, PlacementOf(each));
+            log.Sweep(id => topics.Find(id) is not null);
+            watched = topics;
+        }
+
         foreach (HostedPartition partition in storage.Partitions.All)
         {
             RecordFlow added = partition.Traffic.Flow.Plus(partition.Traffic.EarlierFlow, -1);
-            if (added != default && image.Topics.Find(partition.Name.Topic) is { } topic)
-                into.Used(topic.Id, nowMs, isWritten: added.BytesIn > 0, isRead: added.BytesOut > 0);
+            if (added != default && topics.Find(partition.Name.Topic) is { } topic)
+                log.Used(topic.Id, nowMs, isWritten: added.BytesIn > 0, isRead: added.BytesOut > 0);
         }
+    }
+
+    private long? PlacementOf(TopicImage topic)
+    {
+        if (!topic.Partitions.Values.Any(partition => partition.Replicas.Contains(node.Options.NodeId)))
+            return null;
+        uint checksum = uint.MaxValue;
+        foreach ((int number, PartitionRegistration partition) in topic.Partitions)
+        {
+            // Another preferred leader is no move.
+            foreach (int broker in partition.Replicas.Order())
+                checksum = BitOperations.Crc32C(checksum, ((ulong)(uint)number << 32) | (uint)broker);
+        }
+
+        return checksum;
     }
 
     private TopicActivityLog Load()
@@ -89,7 +125,9 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
         {
             if (AtomicFile.Read(node.Files, node.Options.MetadataLogDir, OwnFiles.Activity, FileBytesMax) is not { } text)
                 return new TopicActivityLog();
-            return TopicActivityLog.Parse(text) ?? throw new CheckpointException(OwnFiles.Activity, "the checksum is wrong");
+            long stoppedEpoch = storage.Store.Runs.WasClosedComplete ? storage.Store.Runs.PreviousBrokerEpoch : TopicActivityLog.NotStopped;
+            return TopicActivityLog.Parse(text, stoppedEpoch)
+                ?? throw new CheckpointException(OwnFiles.Activity, "the checksum or the version is wrong");
         }
         catch (IOException failure)
         {
@@ -98,11 +136,11 @@ internal sealed class ActivityPart(NodeContext node, StoragePart storage) : Node
         }
     }
 
-    private void Save()
+    private void Save(long stoppedEpoch)
     {
         (string Text, Action Saved) snapshot;
         lock (gate)
-            snapshot = log!.Snapshot();
+            snapshot = log.Snapshot(stoppedEpoch);
         try
         {
             AtomicFile.Write(node.Files, node.Options.MetadataLogDir, OwnFiles.Activity, snapshot.Text);
