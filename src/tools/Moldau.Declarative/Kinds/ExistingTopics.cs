@@ -32,15 +32,7 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
             target,
             (await target.Admin.Topics.ListAsync(target.Cancellation)).ToDictionary(static each => each.Name)
         );
-        foreach (string[] some in topics.All.Keys.Where(needsConfigs).Chunk(TopicsPerRequest))
-        {
-            foreach ((string name, var entries) in await target.Admin.Configs.DescribeKeysAsync(some, keys: null, target.Cancellation))
-                topics.configs[name] =
-                [
-                    .. entries.Where(static entry => entry.Source == ConfigSource.DynamicTopic || RetentionRisks.Concerns(entry.Name)),
-                ];
-        }
-
+        await topics.ReadConfigsAsync(topics.All.Keys.Where(needsConfigs));
         try
         {
             if (await target.MayAsync(AclOperation.Describe))
@@ -57,16 +49,26 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
         return topics;
     }
 
+    /// <summary>Reads the configs of further topics.</summary>
+    public async Task ReadConfigsAsync(IEnumerable<string> names)
+    {
+        foreach (string[] some in names.Where(name => !configs.ContainsKey(name)).ToArray().Chunk(TopicsPerRequest))
+        {
+            foreach ((string name, var entries) in await target.Admin.Configs.DescribeKeysAsync(some, keys: null, target.Cancellation))
+                configs[name] =
+                [
+                    .. entries.Where(static entry => entry.Source == ConfigSource.DynamicTopic || RetentionRisks.Concerns(entry.Name)),
+                ];
+        }
+    }
+
     /// <summary>Returns the configs that are set for a topic, and those that decide its retention.</summary>
     /// <exception cref="ResourceException">The caller may not read them.</exception>
     public IReadOnlyList<ConfigEntry> ConfigsOf(string topic) =>
         configs.GetValueOrDefault(topic) ?? throw new ResourceException($"reading the topic '{topic}' needs describe-configs on it");
 
-    /// <summary>Returns whether a topic is known to set keys that a list does not have.</summary>
-    public bool HasOthersThan(string topic, SettingList declared) =>
-        SettingList
-            .Own(configs.GetValueOrDefault(topic, []), ConfigSource.DynamicTopic)
-            .Any(entry => declared.Settings.All(each => each.Key != entry.Name));
+    /// <summary>As <see cref="ConfigsOf"/>, but returns none if the caller may not read them.</summary>
+    public IReadOnlyList<ConfigEntry> KnownConfigsOf(string topic) => configs.GetValueOrDefault(topic, []);
 
     /// <summary>Returns the mirror that keeps a topic read-only; null if there is none, or the topic's configs were not read.</summary>
     public string? MirrorOf(string topic) =>

@@ -55,6 +55,8 @@ internal sealed class PolicyKind : ResourceKind
             .. before.All.Where(each => !declared.Contains(each.Name) && !Includes(planner.Pruned, each)),
         ]);
         PlanChanges(before, after, planner);
+        if (await planner.Target.SettingAsync(NodeKeys.ProcessRoles.Name) == "broker")
+            WarnOfUnknownDefaults(planner);
     }
 
     /// <inheritdoc/>
@@ -182,12 +184,27 @@ internal sealed class PolicyKind : ResourceKind
                 planner.Target.Warn($"{PlaceOf(name)}: max-bytes refuses topics without retention.bytes. Give the policy a default for it");
         }
 
+        planner.Policies = (before, after);
         if (changes.Count == 0)
             return;
         Task RunAsync(bool validateOnly) => planner.Admin.Configs.AlterAsync(Cluster, requests, validateOnly, planner.Cancellation);
-        planner.Policies = (before, after);
         planner.Check(() => RunAsync(validateOnly: true), refusal => PlaceIn(refusal.Message, changes).Error(refusal.Message.TrimEnd('.')));
         planner.Add(new PlanStep(changes, () => RunAsync(validateOnly: false)) { Phase = PlanPhase.Policies });
+    }
+
+    // A dedicated controller does not know the files of the brokers, and its own default may be a shorter retention.
+    private void WarnOfUnknownDefaults(Planner planner)
+    {
+        foreach ((_, Place place, TopicPolicy policy) in declared.All)
+        {
+            foreach (string key in (string[])[TopicKeys.RetentionMs.Name, TopicKeys.RetentionBytes.Name])
+            {
+                if (policy.Bounds.GetValueOrDefault(key) is { IsFixed: false } && !policy.Defaults.ContainsKey(key))
+                    planner.Target.Warn(
+                        $"{place}: new topics get {key} from the controllers' files, not the brokers'. Give the policy a default for it"
+                    );
+            }
+        }
     }
 
     private static ResourceChange? ChangeOf(string name, TopicPolicy? stored, TopicPolicy? wanted)

@@ -67,10 +67,10 @@ internal sealed class TopicKind : ResourceKind
         wanted.RemoveAll(topic => IsLeftToMirror(topic, existing, planner));
         CheckCollisions(planner.Problems);
         IReadOnlyList<ConfigEntry> broker = await planner.Target.SettingsAsync() ?? [];
-        var policies = new PolicyView(planner);
-        PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), policies, broker, planner);
+        var policies = new PolicyView(planner, existing, broker);
+        await policies.ReadAsync(wanted.ConvertAll(static topic => topic.Name));
+        PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), policies, planner);
         wanted.RemoveAll(topic => !existing.All.ContainsKey(topic.Name));
-        await policies.ReadAsync(from topic in wanted where existing.HasOthersThan(topic.Name, topic.Configs) select topic.Name);
         List<(Topic Topic, List<SettingChange> Changes)> updates = [];
         planner.Problems.ForEach(wanted, topic => updates.Add((topic, Compare(topic, existing, policies, planner))));
         foreach ((Topic topic, List<SettingChange> changes) in updates)
@@ -173,7 +173,7 @@ internal sealed class TopicKind : ResourceKind
         }
     }
 
-    private static void PlanCreations(List<Topic> topics, PolicyView policies, IReadOnlyList<ConfigEntry> broker, Planner planner)
+    private static void PlanCreations(List<Topic> topics, PolicyView policies, Planner planner)
     {
         List<(Topic Topic, NewTopic Request, ResourceChange Change)> batch = [];
         long records = 0;
@@ -184,8 +184,7 @@ internal sealed class TopicKind : ResourceKind
             {
                 Configs = configs.ToDictionary(static each => each.Request.Name, static each => each.Request.Value!),
             };
-            if (policies.IsChanging(topic.Name))
-                policies.CheckCreation(request, topic.Configs.Place, broker);
+            policies.CheckCreation(request, topic.Configs.Place);
             FieldChange[] numbers =
             [
                 new("partitions", null, topic.Partitions?.ToString()),
@@ -225,7 +224,7 @@ internal sealed class TopicKind : ResourceKind
 
         void Check(TopicCreation result)
         {
-            if (result.Error == ErrorCode.PolicyViolation && policies.IsChanging(result.Name))
+            if (result.Error == ErrorCode.PolicyViolation && policies.Overrules(result.Name))
                 return;
             if (result.Error == ErrorCode.TopicAlreadyExists)
                 result = result with { Message = "it is not listed, which needs describe on it, or it has just been created" };
@@ -279,10 +278,8 @@ internal sealed class TopicKind : ResourceKind
             risks.Add("more partitions move keys to other partitions, and cannot be removed");
         }
 
-        bool hasNewPolicy = policies.IsChanging(topic.Name);
-        if (hasNewPolicy)
-            policies.CheckChanges(topic.Name, existing.ConfigsOf(topic.Name), request.Changes, topic.Configs.Place, broker);
-        planner.Check(() => ValidateAsync(request, hasNewPolicy, planner), topic.Configs.Explain);
+        policies.CheckChange(request, topic.Configs.Place);
+        planner.Check(() => ValidateAsync(request, policies, planner), topic.Configs.Explain);
         planner.Add(
             new ResourceChange(ChangeAction.Update, Noun, topic.Name)
             {
@@ -295,15 +292,23 @@ internal sealed class TopicKind : ResourceKind
         );
     }
 
-    private static async Task ValidateAsync(TopicAltered request, bool hasNewPolicy, Planner planner)
+    private static async Task ValidateAsync(TopicAltered request, PolicyView policies, Planner planner)
+    {
+        bool isJudged = policies.Overrules(request.Topic);
+        await ValidateAsync(request with { Partitions = null }, isJudged, planner);
+        // The cluster would count the new partitions with the old configs.
+        await ValidateAsync(request with { Changes = [] }, isJudged || request.Changes.Count > 0, planner);
+    }
+
+    private static async Task ValidateAsync(TopicAltered request, bool isJudged, Planner planner)
     {
         try
         {
             await AlterAsync(request, validateOnly: true, planner);
         }
-        catch (KafkaException refusal) when (refusal.Code == ErrorCode.PolicyViolation && hasNewPolicy)
+        catch (KafkaException refusal) when (refusal.Code == ErrorCode.PolicyViolation && isJudged)
         {
-            // The plan replaces that policy first.
+            // The plan has its own verdict.
         }
     }
 

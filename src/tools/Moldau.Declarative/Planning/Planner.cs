@@ -31,7 +31,7 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
     /// <summary>Gets the names of mirrors by the topics that they copy, have copied, or will copy after this plan.</summary>
     public Dictionary<string, string> MirrorTopics { get; } = [];
 
-    /// <summary>Gets or sets the topic policies before and after this plan; null if it changes none.</summary>
+    /// <summary>Gets or sets the topic policies before and after this plan; null if it manages none.</summary>
     public (TopicPolicies Before, TopicPolicies After)? Policies { get; set; }
 
     /// <inheritdoc cref="ResourcePlan.Drift"/>

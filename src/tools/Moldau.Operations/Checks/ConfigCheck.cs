@@ -83,7 +83,12 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
             ofPolicy?.GetValueOrDefault(key) ?? RetentionRisks.DefaultOf(key, defaults, ConfigSource.DynamicBroker);
         string? Before(string key) => Find(present, key)?.Value;
         string? After(string key) => Inherits(key) ? DefaultOf(key) : Find(changes, key)?.Value ?? Before(key);
-        await WarnOfRetentionAsync([ChangeOf(resource.Name, [new Effect(Before, After)])]);
+        var effect = new Effect(Before, After);
+        if (Find(changes, RetentionMs)?.Value is ['-', ..] && Find(changes, RetentionBytes) is null && effect.SizeLimit is { } bytes)
+            check.Warn(
+                $"{resource.Name} keeps its {RetentionBytes} of {ByteSize.Text(bytes)}, which still deletes old records. Set it to -1 to keep all"
+            );
+        await WarnOfRetentionAsync([ChangeOf(resource.Name, [effect])]);
     }
 
     private async Task CheckBrokersAsync(ConfigResource resource, IReadOnlyList<ConfigChange> changes)
@@ -210,6 +215,8 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
 
         public bool BeginsExpiry =>
             Has(Before, "compact") && !Has(Before, "delete") && (Lowered(RetentionMs) ?? Lowered(RetentionBytes)) is not null;
+
+        public long? SizeLimit => LimitOf(After, RetentionBytes) is < long.MaxValue and var limit ? limit : null;
 
         public Effect Under(IReadOnlyList<ConfigEntry> topic) =>
             new(key => OwnValue(topic, key) ?? Before(key), key => OwnValue(topic, key) ?? After(key));

@@ -56,7 +56,7 @@ internal static class TopicCheck
             await readers.BeforeDeletionAsync(name);
         await LiveClients.WarnAsync(
             check,
-            client => client.Topics.Any(each => names.Contains(each.Topic)),
+            client => !client.IsNode && client.Topics.Any(each => names.Contains(each.Topic)),
             "these connected clients use what is deleted, and may create it again"
         );
     }

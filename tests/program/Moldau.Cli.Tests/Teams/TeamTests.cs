@@ -57,6 +57,8 @@ public sealed class TeamTests
         Assert.Contains("+ policy fraud.", plan.Lines);
         Assert.Contains("+ acl allow User:fraud-app all topic:dlq.fraud.*", plan.Lines);
         Assert.Contains("+ acl allow User:fraud-app read topic:billing.payments", plan.Lines);
+        JsonNode shared = (await cluster.JsonAsync(Fraud, "usage", "billing"))["groups"]![0]!;
+        Assert.Null(shared["policy"]);
         string export = (await cluster.RunAsync(Operator, "", "export")).Succeeded().Output;
         Assert.Contains("producer_byte_rate: 10485760", export, StringComparison.Ordinal);
         Assert.Contains("owner: billing@example.com", export, StringComparison.Ordinal);
@@ -81,6 +83,55 @@ public sealed class TeamTests
         await node.PlanAsync("policies: {a.: {configs: {retention.ms: {max: 8d}}}}");
         await node.PlanAsync("policies: {a.: {configs: {retention.ms: {max: 9d}}}}" + Topic);
         Assert.Contains("- policy a.", await node.PlanAsync("{}", "--prune", "--scope", "policy:a*"));
+    }
+
+    [Fact]
+    public async Task A_plan_counts_all_its_topics_towards_the_totals_before_it_changes_anything()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        const string Policy = "policies: {a.: {max-partitions: 6, max-bytes: 600, configs: {retention.bytes: {default: 50}}}}\n";
+        async Task RefusedAsync(string file, string reason) =>
+            Assert.Contains(reason, (await node.ApplyAsync(file, "--dry-run")).Errors, StringComparison.Ordinal);
+        await node.PlanAsync("topics: {a.old: {partitions: 2, configs: {retention.bytes: 100}}}");
+        await RefusedAsync(Policy + "topics: {a.x: {partitions: 3}, a.y: {partitions: 2}}", "7 partitions, and it allows 6");
+        await RefusedAsync(Policy + "topics: {a.x: {partitions: 1, configs: {retention.bytes: 401}}}", "601 bytes");
+        await node.PlanAsync(Policy + "topics: {a.x: {partitions: 1}, a.y: {partitions: 1}}");
+
+        // The cluster would accept each of these changes alone.
+        await RefusedAsync("topics: {a.x: {partitions: 3}, a.y: {partitions: 2}}", "7 partitions, and it allows 6");
+        await node.PlanAsync("topics: {a.x: {configs: {retention.bytes: 300}}}");
+
+        // The cluster would refuse these partitions with the present retention.
+        await node.PlanAsync("topics: {a.x: {partitions: 3, configs: {retention.bytes: 100}}}", "--dry-run");
+
+        await node.PlanAsync("policies: {a.big.: {max-partitions: 100}}");
+        await node.PlanAsync("topics: {a.y: {}, a.big.z: {partitions: 9}}");
+    }
+
+    [Fact]
+    public async Task Apply_warns_when_it_deletes_the_last_administrator()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        await node.PlanAsync(
+            """
+            users: {root: {password: {env: BILLING_PASSWORD}}, deputy: {password: {env: BILLING_PASSWORD}}}
+            acls: [{principal: root, allow: alter, resource: cluster}, {principal: deputy, allow: alter, resource: cluster}]
+            """
+        );
+        const string Warning = "no SCRAM user who may administer the cluster remains";
+        async Task<string> PruneAsync(string scope) =>
+            (await node.ApplyAsync("{}", "--dry-run", "--prune", "--scope", scope)).Succeeded().Errors;
+        Assert.DoesNotContain(Warning, await PruneAsync("user:root"), StringComparison.Ordinal);
+        Assert.Contains(Warning, await PruneAsync("user:*"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_unlimited_retention_warns_of_the_size_that_a_policy_has_given_the_topic()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        await node.PlanAsync("policies: {a.: {configs: {retention.bytes: {default: 1G}}}}\ntopics: {a.x: {}}");
+        Finished altered = await node.RunAsync(null, "topic", "alter", "a.x", "--config", "retention.ms=-1");
+        Assert.Contains("a.x keeps its retention.bytes of 1", altered.Succeeded().Errors, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -158,6 +209,19 @@ public sealed class TeamTests
         Assert.All((await cluster.JsonAsync(Billing, "topic", "list")).AsArray(), static topic =>
             Assert.InRange((long)topic!["bytes"]!, 3 * 61, 3 * 100)
         );
+
+        Finished deletion = await cluster.RunAsync(
+            Operator,
+            "{}",
+            "apply",
+            "-f",
+            "-",
+            "--dry-run",
+            "--prune",
+            "--scope",
+            "topic:billing.idle"
+        );
+        Assert.DoesNotContain("fetcher", deletion.Succeeded().Errors, StringComparison.Ordinal);
 
         // Two samples later the writes are no longer recent.
         await cluster.Kafka.AdvanceAsync(TimeSpan.FromMinutes(1));
