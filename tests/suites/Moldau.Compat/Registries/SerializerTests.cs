@@ -15,18 +15,26 @@ public sealed class SerializerTests(SecuredRegistry registry) : IClassFixture<Se
             await RunAsync(Client.Require(ForeignProgramFinder.SchemaSerializers), ForeignProgramFinder.Script("registry.mjs"), [client])
         );
 
-    [Fact]
-    public async Task Confluent_s_serializer_for_Node_js_writes_to_a_validated_topic()
+    [Theory]
+    [InlineData("avro", "prefix")]
+    [InlineData("json", "prefix")]
+    [InlineData("protobuf", "prefix")]
+    [InlineData("protobuf", "header")]
+    public async Task Confluent_s_serializers_for_Node_js_write_to_a_validated_topic(string format, string idPlace)
     {
+        string program = Client.Require(ForeignProgramFinder.SchemaSerializers);
         string topic = NodeFixture.Name("orders");
         string[] create = ["topic", "create", topic, "--config", "moldau.schema.validation=content", "--bootstrap", registry.Bootstrap];
         (await ChildProcess.RunAsync(MoldauProgram.BuiltExecutable(), create, token: TestContext.Current.CancellationToken)).Succeeded();
-        string program = Client.Require(ForeignProgramFinder.SchemaSerializers);
-        Finished client = await RunAsync(program, ForeignProgramFinder.Script("registry.mjs"), ["confluent"], topic);
-        byte[] data = Json.LastLine(client).GetProperty("data").GetBytesFromBase64();
+        JsonElement record = Json.LastLine(await RunAsync(program, ForeignProgramFinder.Script("serialize.mjs"), [format, idPlace], topic));
+        byte[] data = record.GetProperty("data").GetBytesFromBase64();
+        Headers headers = [];
+        if (idPlace == "header")
+            headers.Add("__value_schema_id", record.GetProperty("header").GetBytesFromBase64());
 
         using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = registry.Bootstrap }).Build();
-        Task SendAsync(byte[] value) => producer.ProduceAsync(topic, new() { Value = value }, TestContext.Current.CancellationToken);
+        Task SendAsync(byte[] value) =>
+            producer.ProduceAsync(topic, new() { Value = value, Headers = headers }, TestContext.Current.CancellationToken);
         await SendAsync(data);
         var refusal = await Assert.ThrowsAsync<ProduceException<Null, byte[]>>(() => SendAsync(data[..^1]));
         Assert.Equal(ErrorCode.InvalidRecord, refusal.Error.Code);

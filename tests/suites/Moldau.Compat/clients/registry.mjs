@@ -18,7 +18,7 @@ const clients = {
     const writer = connect()
     const id = await writer.register(`${topic}-value`, { schemaType: 'AVRO', schema: JSON.stringify(schema) })
     const data = await new AvroSerializer(writer, SerdeType.VALUE, { useLatestVersion: true }).serialize(topic, order)
-    return { id, data: data.toString('base64'), read: await new AvroDeserializer(connect(), SerdeType.VALUE, {}).deserialize(topic, data) }
+    return { id, read: await new AvroDeserializer(connect(), SerdeType.VALUE, {}).deserialize(topic, data) }
   },
   async kafkajs () {
     const { SchemaRegistry, SchemaType } = (await import('@kafkajs/confluent-schema-registry')).default
