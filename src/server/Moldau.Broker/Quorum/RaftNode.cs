@@ -412,6 +412,20 @@ public sealed class RaftNode
         healing = new LogHealing(core, options, replica, messenger, disk, clock, logger);
     }
 
+    /// <summary>
+    /// Refuses a voter that has lost its controller role. It would fetch as a voter, and look healthy until the next election. Called when
+    /// the node has caught up, because it may have been removed while it was stopped.
+    /// </summary>
+    /// <exception cref="NodeStartException">The node is such a voter.</exception>
+    internal void RequireRoleOfVoter()
+    {
+        if (!options.CanLead && Status.Voters.Contains(options.Core.Local))
+            throw new NodeStartException(
+                "process.roles lacks 'controller', but this node is a voter of the KRaft quorum. It would stop voting, and the quorum could "
+                    + $"lose its majority. Add the role again, or run 'moldau cluster voters remove {options.NodeId}' before this start"
+            );
+    }
+
     // The node would follow the leader as an observer, and look healthy. The quorum would end when too few voters are left.
     private void RequireStaticVoters(VoterSet current, int[] former)
     {

@@ -44,6 +44,35 @@ public sealed class StaticVoterTests
         });
 
     [Fact]
+    public void A_dynamic_voter_refuses_to_start_as_a_broker_until_it_is_removed() => ClusterWorld.Run(1, static async cluster =>
+        {
+            (string, string)[] asBroker = [.. WithoutVoters, ("process.roles", "broker"), ("listeners", "PLAINTEXT://node1:9092")];
+            List<NodeStartException> refusals = [];
+            cluster.StartRefused = refusals.Add;
+            await UpgradeAsync(cluster);
+            var describe = new DescribeQuorumRequest { Topics = [new() { TopicName = "__cluster_metadata", Partitions = [new()] }] };
+            DescribeQuorumResponse quorum = await (await cluster.ConnectAsync(2)).AskAsync(describe, 2);
+            Uuid directory = quorum.Topics[0].Partitions[0].CurrentVoters.Single(static voter => voter.ReplicaId == 1).ReplicaDirectoryId;
+            await cluster.StopAsync(1);
+
+            await cluster.StartWithAsync(1, asBroker);
+
+            Assert.Contains("'moldau cluster voters remove 1'", Assert.Single(refusals).Message, StringComparison.Ordinal);
+
+            // Its own log still has it as a voter.
+            var removal = new RemoveRaftVoterRequest
+            {
+                ClusterId = null,
+                VoterId = 1,
+                VoterDirectoryId = directory,
+            };
+            Assert.Equal(ErrorCode.None, (ErrorCode)(await (await cluster.ConnectAsync(2)).AskAsync(removal, 0)).ErrorCode);
+            await cluster.StartWithAsync(1, asBroker);
+            Assert.Single(refusals);
+            Assert.True(cluster.Node(1).Context.Metadata.Image.Cluster.IsActive(1));
+        });
+
+    [Fact]
     public void A_broker_finds_a_static_quorum_by_its_bootstrap_servers() => ClusterWorld.RunSeparate(1, static async cluster =>
         {
             await cluster.StopAsync(1);
@@ -67,7 +96,8 @@ public sealed class StaticVoterTests
 
     private static async Task UpgradeAsync(ClusterWorld cluster)
     {
-        await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(5));
+        // Followers report their versions every 4 s, and the leader takes one report at a time.
+        await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(15));
         var upgrade = new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = "kraft.version", MaxVersionLevel = 1 }] };
         Assert.Equal(ErrorCode.None, (ErrorCode)(await (await cluster.ConnectAsync(2)).AskAsync(upgrade, 2)).ErrorCode);
         await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(2));

@@ -60,9 +60,10 @@ internal sealed class StartRecovery(
     }
 
     /// <summary>Runs the comparisons. If a log lacks records afterwards, the broker will register as one that may have lost some.</summary>
-    /// <exception cref="NodeStartException">The backup has later metadata than the node, or a replica cannot be marked.</exception>
+    /// <exception cref="NodeStartException">The node is a voter without a controller, the backup has later metadata, or a replica cannot be marked.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        raft.RequireRoleOfVoter();
         var outdated = new OutdatedDirectories(node, store);
         if (outdated.MayIncludeMetadata)
             await raft.RolledBackAsync().WaitAsync(cancellation);
