@@ -73,6 +73,19 @@ internal sealed class PolledConnection : TcpConnection, ISocketBytes
             await SendAsync(pieces[i], more: i + 1 < pieces.Count, cancellation);
     }
 
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
+    public async ValueTask<int> SendFileAsync(FileRegion region, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            writable.Clear();
+            int sent = SendFile.TrySend(Socket, region);
+            if (sent >= 0)
+                return sent;
+            await writable.WaitAsync(cancellation);
+        }
+    }
+
     public override bool TryPutOff(IPutOff work) => PollLoop.TryPutOff(work);
 
     public override TimeSpan TurnTime => PollLoop.TurnTime;

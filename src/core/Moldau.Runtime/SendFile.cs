@@ -11,15 +11,16 @@ namespace Moldau.Runtime;
 /// </summary>
 internal static partial class SendFile
 {
-    private const int Interrupted = 4;
+    private const int Interrupted = 4,
+        Again = 11;
 
     /// <summary>Returns whether sendfile can send this region.</summary>
     public static bool Serves(FileRegion region) => OperatingSystem.IsLinux() && region.File.Handle is not null;
 
     /// <summary>
-    /// Sends as much as the socket accepts. Returns 0 if the socket is full, the file has ended, or the call has failed. The caller then
-    /// sends a piece by copy, which waits for room, or finds out whether the file or the socket is broken: the error number does not tell,
-    /// since file systems have their own (EIO, EBADMSG, EUCLEAN, ESTALE). The socket is non-blocking, because it has been received from.
+    /// Sends as much as the socket accepts. Returns -1 if the socket is full, and 0 if the file has ended or the call has failed. The
+    /// caller then sends a piece by copy, which finds out whether the file or the socket is broken: the error number does not tell, since
+    /// file systems have their own (EIO, EBADMSG, EUCLEAN, ESTALE). The socket is non-blocking, because it has been received from.
     /// </summary>
     public static int TrySend(Socket socket, FileRegion region)
     {
@@ -31,8 +32,9 @@ internal static partial class SendFile
             nint sent = Call(socket.SafeHandle, region.File.Handle!, ref position, (nuint)region.Length);
             if (sent >= 0)
                 return (int)sent;
-            if (Marshal.GetLastPInvokeError() != Interrupted)
-                return 0;
+            int error = Marshal.GetLastPInvokeError();
+            if (error != Interrupted)
+                return error == Again ? -1 : 0;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Moldau.Protocol;
 
 namespace Moldau.Runtime;
 
@@ -10,6 +11,9 @@ internal interface ISocketBytes
 
     /// <summary>Sends the buffers in order, in as few packets as possible. The content of the list is undefined afterwards.</summary>
     ValueTask SendAsync(List<ArraySegment<byte>> pieces, CancellationToken cancellation);
+
+    /// <summary>Sends the start of a region with <see cref="SendFile"/>. Returns the number of bytes; 0 if they must be copied.</summary>
+    ValueTask<int> SendFileAsync(FileRegion region, CancellationToken cancellation);
 
     /// <summary>Counts bytes that were sent without this interface.</summary>
     void CountSent(int bytes);
@@ -41,6 +45,10 @@ internal sealed class SocketBytes(Socket socket, Action<int> countSent) : ISocke
             DropSent(pieces, sent);
         }
     }
+
+    // Only an ordinary send can wait for room in these sockets.
+    public ValueTask<int> SendFileAsync(FileRegion region, CancellationToken cancellation) =>
+        new(Math.Max(0, SendFile.TrySend(socket, region)));
 
     public void CountSent(int bytes) => countSent(bytes);
 

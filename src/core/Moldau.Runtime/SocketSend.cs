@@ -146,7 +146,7 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
         {
             if (present == 0)
                 present = await LookAheadAsync(region);
-            int sent = SendFile.TrySend(socket, new FileRegion(region.File, region.Position, present));
+            int sent = await bytes.SendFileAsync(new FileRegion(region.File, region.Position, present), cancellation);
             if (sent > 0)
                 bytes.CountSent(sent);
             else
@@ -166,7 +166,7 @@ internal sealed class SocketSend(Socket socket, ISocketBytes bytes, BufferPool b
         return length;
     }
 
-    // There is no sendfile for this file, it has failed, or the socket is full: an ordinary send waits until there is room.
+    // There is no sendfile for this file, it has failed, or it cannot wait for room in the socket as an ordinary send does.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> SendCopyAsync(FileRegion region, CancellationToken cancellation)
     {

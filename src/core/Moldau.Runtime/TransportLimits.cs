@@ -49,7 +49,7 @@ public static class TransportLimits
     public const int LookAheadBytes = 1024 * 1024;
 
     /// <summary>
-    /// Bytes sent by copy when sendfile finds the socket full: only an ordinary send can wait for room, and it should copy little.
+    /// Bytes sent by copy when sendfile has failed, or finds one of the runtime's sockets full. Sendfile is tried again after them.
     /// </summary>
     public const int SendFileRetryBytes = 4 * 1024;
 
