@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Moldau.Storage.Cleaning;
 
@@ -28,6 +29,7 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
         return new UInt128(state.Finish(0xdd, first: false), low);
     }
 
+    // The state stays in registers only if all its methods are inlined.
     private struct State(ulong key0, ulong key1)
     {
         private ulong v0 = 0x736f6d6570736575 ^ key0,
@@ -35,6 +37,7 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
             v2 = 0x6c7967656e657261 ^ key0,
             v3 = 0x7465646279746573 ^ key1;
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public void Take(ulong word)
         {
             v3 ^= word;
@@ -43,6 +46,7 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
             v0 ^= word;
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public ulong Finish(ulong mark, bool first = true)
         {
             if (first)
@@ -54,6 +58,7 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
             return v0 ^ v1 ^ v2 ^ v3;
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         private void Round()
         {
             v0 += v1;

@@ -23,6 +23,9 @@ internal sealed class KeyOffsets
     private readonly int tableSlotsMax;
     private long bytes;
 
+    // Only written: the compiler removes a load whose value goes nowhere.
+    private ulong preloaded;
+
     /// <summary>Initializes a map with a memory limit and a maximum load.</summary>
     public KeyOffsets(long bytesMax, double loadFactor, KeyHash hash)
     {
@@ -68,8 +71,10 @@ internal sealed class KeyOffsets
             return;
         uint slots = (uint)entries.Length;
         uint first = FirstSlot(low, slots);
-        _ = Volatile.Read(in entries[first].OffsetPlusOne);
-        _ = Volatile.Read(in entries[NextSlot(first, high, slots)].OffsetPlusOne);
+        Volatile.Write(ref preloaded, Ends(entries[first]) ^ Ends(entries[NextSlot(first, high, slots)]));
+
+        // An entry may lie in two cache lines.
+        static ulong Ends(in Entry entry) => entry.Low ^ (ulong)entry.OffsetPlusOne;
     }
 
     /// <summary>Sets the offset of a key. Offsets are passed in ascending order. Returns false if the map is full.</summary>
