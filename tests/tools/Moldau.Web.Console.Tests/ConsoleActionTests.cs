@@ -156,6 +156,9 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             ("target", topic)
         );
         Assert.Contains("This dead letter was sent back at", again, StringComparison.Ordinal);
+        (_, string returned) = await browser.OpenAsync($"record?topic={letters}&partition=0&offset=0");
+        Assert.Contains("<p>It was sent back at ", returned, StringComparison.Ordinal);
+        Assert.DoesNotContain("<h2>Redrive</h2>", returned, StringComparison.Ordinal);
         Finished read = (await cli.RunAsync("consume", topic, "--from", "beginning", "--max", "1", "--json")).Succeeded();
         Assert.Contains(
             "first\\nsecond & <third>",

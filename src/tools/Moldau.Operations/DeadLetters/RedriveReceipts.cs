@@ -36,6 +36,23 @@ internal sealed class RedriveReceipts(string topic)
         return receipts;
     }
 
+    /// <summary>Returns when one dead letter was sent back, as <see cref="SentAtMs"/> does. Keeps no other receipts in memory.</summary>
+    /// <exception cref="KafkaException">The receipts cannot be read.</exception>
+    public static async Task<long?> FindAsync(IClusterAccess cluster, ConsumedRecord letter)
+    {
+        var receipts = new RedriveReceipts(letter.Partition.Topic);
+        if (await TopicExtent.FindAsync(cluster, receipts.Topic) is not { } extent)
+            return null;
+        NullableBytes key = receipts.For(letter).Key;
+        await foreach (ConsumedRecord record in extent.ReadAsync())
+        {
+            if (record.Key == key)
+                receipts.TryAdd(record);
+        }
+
+        return receipts.SentAtMs(letter);
+    }
+
     /// <summary>Reads receipts.</summary>
     /// <exception cref="KafkaException">They cannot be read, or a record is no receipt.</exception>
     public async Task AddAsync(TopicExtent extent)

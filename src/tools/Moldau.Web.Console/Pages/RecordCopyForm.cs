@@ -3,6 +3,7 @@ using Moldau.Operations.DeadLetters;
 using Moldau.Web.Actions;
 using Moldau.Web.Forms;
 using Moldau.Web.Markup;
+using Moldau.Web.Records;
 
 namespace Moldau.Web.Pages;
 
@@ -10,12 +11,12 @@ namespace Moldau.Web.Pages;
 internal static class RecordCopyForm
 {
     /// <summary>Writes the button and its form; nothing for a dead letter that cannot be sent back.</summary>
-    public static void Write(ActionBar bar, ConsumedRecord record)
+    public static void Write(ActionBar bar, DeadLetter letter, RedriveState state)
     {
-        var letter = new DeadLetter(record);
+        ConsumedRecord record = letter.Record;
         if (letter.Incompleteness is not null)
             return;
-        string? origin = letter.Refusal is null ? letter.Origin : null;
+        string? origin = letter.Refusal is null && state.SentAtMs is null ? letter.Origin : null;
         string exception = origin is null ? "" : ", except those that say why it is a dead letter";
         var values = new FormValues(
             ("topic", record.Partition.Topic),

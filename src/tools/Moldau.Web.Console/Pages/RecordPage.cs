@@ -26,7 +26,11 @@ internal static class RecordPage
             file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
         RecordDeserializer deserializer = await RecordDeserializer.OfAsync(page, partition.Topic);
         deserializer.OnFetched();
-        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar => RecordCopyForm.Write(bar, record));
+        var letter = new DeadLetter(record);
+        RedriveState state = await RedriveState.FindAsync(page.Cluster, letter);
+        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar =>
+            RecordCopyForm.Write(bar, letter, state)
+        );
         if (transaction is not null)
             html.Write(
                 $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> "
@@ -38,10 +42,7 @@ internal static class RecordPage
             <dt>Offset</dt><dd>{record.Offset}</dd><dt>Time (UTC)</dt><dd>{Numbers.Time(record.TimestampMs)}</dd></dl>
             """
         );
-        var letter = new DeadLetter(record);
-        DeadLetterNotice.Write(html, letter);
-        if (letter.Incompleteness is { } refusal)
-            html.Write($"<p class=\"bad\">{refusal}</p>");
+        DeadLetterNotice.Write(html, letter, state);
         WriteChoice(html, page, record);
         // The list of records shows this element when a line expands.
         html.Write($"<div class=\"parts\"><h2>Key</h2>");
