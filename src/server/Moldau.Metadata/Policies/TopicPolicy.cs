@@ -106,12 +106,11 @@ public sealed record TopicPolicy(string Prefix)
         foreach (ConfigBound bound in Bounds.Values.Where(each => Applies(each.Key, shape.Name)))
         {
             string? value = shape.Values[bound.Key];
-            bool isUnlimited = ConfigBound.IsUnlimited(bound.Key, value);
-            if (bound.Allows(value) || (isUnlimited && IsExempt(shape.Name)))
+            if (Allows(bound, shape))
                 continue;
-            if (before is null || !bound.IsNoWorse(before.Values[bound.Key], value))
+            if (before is null || Allows(bound, before) || !bound.IsNoWorse(before.Values[bound.Key], value))
                 yield return $"{bound.Key.Name} is {Show(bound.Key, shape.Values)}, and the policy '{Name}' allows {bound.Phrase}"
-                    + (isUnlimited ? StreamHint(shape.Name) : "");
+                    + (ConfigBound.IsUnlimited(bound.Key, value) ? StreamHint(shape.Name) : "");
         }
 
         if (LacksSize(shape) && (grows || !LacksSize(before!)))
@@ -143,6 +142,9 @@ public sealed record TopicPolicy(string Prefix)
 
     // Some clients write the largest number for no limit.
     private static bool IsEndless(string? retentionMs) => ConfigText.TryWhole(retentionMs ?? "", out long ms) && ms is < 0 or long.MaxValue;
+
+    private bool Allows(ConfigBound bound, TopicShape shape) =>
+        bound.Allows(shape.Values[bound.Key]) || (ConfigBound.IsUnlimited(bound.Key, shape.Values[bound.Key]) && IsExempt(shape.Name));
 
     // A dead letter has the schema of its source topic, or is the record that had none. Validation would refuse it.
     private bool Applies(ConfigKey key, string topic) =>

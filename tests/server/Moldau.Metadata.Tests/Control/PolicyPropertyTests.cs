@@ -32,7 +32,7 @@ public sealed class PolicyPropertyTests
     ];
 
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(0, int.Parse(Environment.GetEnvironmentVariable("MOLDAU_SEEDS") ?? "10", CultureInfo.InvariantCulture))];
+        [.. Enumerable.Range(0, int.Parse(Environment.GetEnvironmentVariable("MOLDAU_SEEDS") ?? "100", CultureInfo.InvariantCulture))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -115,6 +115,7 @@ public sealed class PolicyTests
         SetPolicy("a.", $"{Sized}; retention.ms=..9; unlimited.stream.topics=true");
         Assert.Equal(ErrorCode.None, Create("a.app-x-repartition", 1, 1, "retention.ms=-1"));
         Assert.Equal("-1 -", ValuesOf("a.app-x-repartition", "retention.ms", "retention.bytes"));
+        Assert.Equal(ErrorCode.PolicyViolation, Alter(ConfigResource.Topic("a.app-x-repartition"), "retention.ms=10").Code);
         Assert.Equal(ErrorCode.PolicyViolation, Create("a.other", 1, 1, "retention.ms=-1"));
     }
 
