@@ -40,7 +40,7 @@ internal sealed class PolicyKind : ResourceKind
     {
         if (declared.Count == 0 && !planner.Pruned.Reaches(Noun))
             return;
-        if (declared.Count > 0 && await WhyUnenforcedAsync(planner) is { } reason)
+        if (declared.Count > 0 && await WhyUnenforcedAsync(planner.Admin, planner.Cancellation) is { } reason)
         {
             // The ACLs and quotas of a team need no policy.
             foreach ((_, Place place, _) in declared.All.Where(static each => !each.Value.IsEmpty))
@@ -57,6 +57,25 @@ internal sealed class PolicyKind : ResourceKind
         PlanChanges(before, after, planner);
         if (await planner.Target.SettingAsync(NodeKeys.ProcessRoles.Name) == "broker")
             WarnOfUnknownDefaults(planner);
+    }
+
+    /// <summary>Returns why a cluster would not enforce a policy; null if it would, or the caller may not set one.</summary>
+    /// <remarks>Apache Kafka stores any key, as that of a plug-in. A cluster that knows policies refuses one without a prefix.</remarks>
+    public static async Task<string?> WhyUnenforcedAsync(AdminClient admin, CancellationToken cancellation)
+    {
+        try
+        {
+            await admin.Configs.AlterAsync(Cluster, [new(PolicyKeys.Stem, ConfigOperation.Set, "")], validateOnly: true, cancellation);
+            return "topic policies need Moldau's controllers, and this cluster runs Apache Kafka or an earlier release";
+        }
+        catch (KafkaException refusal) when (refusal.Code == ErrorCode.InvalidConfig)
+        {
+            return refusal.Message.TrimEnd('.');
+        }
+        catch (KafkaException refusal) when (refusal.Code is ErrorCode.InvalidRequest or ErrorCode.ClusterAuthorizationFailed)
+        {
+            return null;
+        }
     }
 
     /// <inheritdoc/>
@@ -135,29 +154,6 @@ internal sealed class PolicyKind : ResourceKind
             return policy;
         TopicPolicy fitted = policy with { MinReplicas = brokers };
         return fitted.LeastFactor <= brokers ? fitted : fitted with { Bounds = fitted.Bounds.Remove(TopicKeys.MinInsyncReplicas.Name) };
-    }
-
-    // Apache Kafka and earlier releases store any key, as that of a plug-in. A cluster that knows policies refuses one without a prefix.
-    private static async Task<string?> WhyUnenforcedAsync(Planner planner)
-    {
-        try
-        {
-            await planner.Admin.Configs.AlterAsync(
-                Cluster,
-                [new(PolicyKeys.Stem, ConfigOperation.Set, "")],
-                validateOnly: true,
-                planner.Cancellation
-            );
-            return "topic policies need Moldau's controllers, and this cluster runs Apache Kafka or an earlier release";
-        }
-        catch (KafkaException refusal) when (refusal.Code == ErrorCode.InvalidConfig)
-        {
-            return refusal.Message.TrimEnd('.');
-        }
-        catch (KafkaException refusal) when (refusal.Code is ErrorCode.InvalidRequest or ErrorCode.ClusterAuthorizationFailed)
-        {
-            return null;
-        }
     }
 
     private static async Task<TopicPolicies> ReadAsync(ResourceTarget target) =>

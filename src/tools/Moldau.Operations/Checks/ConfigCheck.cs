@@ -93,6 +93,11 @@ internal sealed class ConfigCheck(ChangeCheck check, TopicReaders readers)
 
     private async Task CheckBrokersAsync(ConfigResource resource, IReadOnlyList<ConfigChange> changes)
     {
+        if (
+            changes.Any(static each => PolicyKeys.IsKey(each.Name) && each.Operation == ConfigOperation.Set)
+            && await PolicyKind.WhyUnenforcedAsync(cluster.Admin, cluster.Cancellation) is { } reason
+        )
+            check.Warn($"nothing will enforce the policy: {reason}");
         bool isOfAll = resource.Name.Length == 0,
             isInherited = changes.Any(static each =>
                 each.Name is ValueCheck.MinIsr or BrokerPrefix + RetentionMs or BrokerPrefix + RetentionBytes or BrokerPrefix + Policy

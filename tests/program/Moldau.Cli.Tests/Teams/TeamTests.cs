@@ -109,6 +109,25 @@ public sealed class TeamTests
     }
 
     [Fact]
+    public async Task Automatic_creation_gets_the_defaults_and_keeps_the_totals()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        Finished set = await node.RunAsync(
+            null,
+            "config",
+            "set",
+            "cluster",
+            "moldau.topic.policy.a.=max.partitions=1; default.segment.ms=777777"
+        );
+        Assert.DoesNotContain("warning", set.Succeeded().Errors, StringComparison.Ordinal);
+        (await node.RunAsync("x", "produce", "a.first")).Succeeded();
+        Assert.NotEqual(0, (await node.RunAsync("x", "produce", "a.second", "--timeout", "2")).ExitCode);
+        string export = await node.ExportAsync("--scope", "topic:a.*");
+        Assert.Contains("segment.ms: 777777", export, StringComparison.Ordinal);
+        Assert.DoesNotContain("a.second", export, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Apply_warns_when_it_deletes_the_last_administrator()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();
