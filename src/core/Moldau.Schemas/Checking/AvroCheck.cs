@@ -3,8 +3,8 @@ using Moldau.Schemas.Avro;
 namespace Moldau.Schemas.Checking;
 
 /// <summary>
-/// Checks Avro's binary encoding. Unlike <see cref="AvroDecoder"/> it allocates nothing for valid data, and refuses what the specification
-/// forbids and some readers tolerate: bytes after the value, and strings that are not UTF-8.
+/// Checks Avro's binary encoding. Unlike <see cref="AvroDecoder"/> it allocates only for maps, and refuses what only some readers tolerate:
+/// bytes after the value, strings that are not UTF-8, and a key that a map has twice.
 /// </summary>
 internal sealed class AvroCheck(AvroSchema schema) : DataCheck(schema.FullName)
 {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Unicode;
 using Moldau.Encodings;
 using Moldau.Schemas.Avro;
@@ -23,8 +24,12 @@ internal ref struct AvroWalk(ReadOnlySpan<byte> data, long stepsMax)
 {
     private const int PathPartsMax = 16;
 
+    /// <summary>Maximum number of keys in all maps of a value. Each takes 8 bytes of memory.</summary>
+    private const int KeysMax = 1_000_000;
+
     private readonly ReadOnlySpan<byte> data = data;
     private int position;
+    private int keyCount;
     private string? problem;
     private List<string>? path;
 
@@ -67,7 +72,7 @@ internal ref struct AvroWalk(ReadOnlySpan<byte> data, long stepsMax)
             return ReadLong(out long branch)
                 && ((ulong)branch < (ulong)parts.Length ? Read(parts[branch], depth) : Fail("the union has no such branch"));
         if (step.Type != AvroType.Record)
-            return ReadBlocks(parts[0], hasKeys: step.Type == AvroType.Map, depth);
+            return ReadBlocks(parts[0], keys: step.Type == AvroType.Map ? [] : null, depth);
         for (int i = 0; i < parts.Length; i++)
         {
             if (Read(parts[i], depth))
@@ -79,12 +84,13 @@ internal ref struct AvroWalk(ReadOnlySpan<byte> data, long stepsMax)
         return true;
     }
 
-    private bool ReadBlocks(AvroStep item, bool hasKeys, int depth)
+    // Each key of a map is noted as its hash code above its position.
+    private bool ReadBlocks(AvroStep item, List<long>? keys, int depth)
     {
         while (ReadLong(out long count))
         {
             if (count == 0)
-                return true;
+                return keys is null || AreDistinct(CollectionsMarshal.AsSpan(keys)) || Fail("a map has a key twice");
             // With a negative count, the size of the block follows. Readers skip the block by that size.
             long size = 0;
             if (count < 0 && !ReadLong(out size))
@@ -92,7 +98,7 @@ internal ref struct AvroWalk(ReadOnlySpan<byte> data, long stepsMax)
             int start = position;
             for (ulong left = count < 0 ? unchecked((ulong)-count) : (ulong)count; left > 0; left--)
             {
-                if ((hasKeys && !ReadString()) || !Read(item, depth))
+                if ((keys is not null && !ReadKey(keys)) || !Read(item, depth))
                     return false;
             }
 
@@ -101,6 +107,41 @@ internal ref struct AvroWalk(ReadOnlySpan<byte> data, long stepsMax)
         }
 
         return false;
+    }
+
+    private bool ReadKey(List<long> keys)
+    {
+        keyCount++;
+        if (keyCount > KeysMax)
+            return Fail($"the maps of the value have more than {KeysMax} keys");
+        int start = position;
+        if (!ReadString())
+            return false;
+        var hash = new HashCode();
+        hash.AddBytes(StringAt(start));
+        keys.Add(((long)hash.ToHashCode() << 32) | (uint)start);
+        return true;
+    }
+
+    private readonly bool AreDistinct(Span<long> keys)
+    {
+        keys.Sort();
+        for (int i = 1; i < keys.Length; i++)
+        {
+            for (int other = i - 1; other >= 0 && keys[other] >> 32 == keys[i] >> 32; other--)
+            {
+                if (StringAt(unchecked((int)keys[other])).SequenceEqual(StringAt(unchecked((int)keys[i]))))
+                    return false;
+            }
+        }
+
+        return true;
+    }
+
+    private readonly ReadOnlySpan<byte> StringAt(int start)
+    {
+        int size = Varint.TryRead(data[start..], out ulong length);
+        return data.Slice(start + size, (int)ZigZag.Decode64(length));
     }
 
     private bool ReadString() =>

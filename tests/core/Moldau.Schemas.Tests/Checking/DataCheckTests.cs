@@ -25,6 +25,8 @@ public sealed class DataCheckTests
     [InlineData("""{"type":"array","items":"int"}""", "01020200", null)]
     [InlineData("""{"type":"array","items":"int"}""", "01040200", "the size that it states")]
     [InlineData("""{"type":"array","items":"null"}""", "FEFFFFFFFFFFFFFF7F00", "steps")]
+    [InlineData("""{"type":"map","values":"null"}""", "040261026200", null)]
+    [InlineData("""{"type":"map","values":"null"}""", "04026102620282006100", "a key twice")]
     [InlineData(Nested, "", "nested more than")]
     public void Avro_is_checked(string schema, string hex, string? reason) =>
         Check(SchemaType.Avro, schema, Convert.FromHexString(hex), reason);

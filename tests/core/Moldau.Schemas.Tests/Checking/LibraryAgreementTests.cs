@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -50,13 +51,14 @@ public sealed partial class LibraryAgreementTests
     private static readonly DataCheck Json = DataCheck.Of(ParsedSchema.Parse(SchemaType.Json, OrderSchema), []);
     private static readonly global::Json.Schema.JsonSchema OtherJson = global::Json.Schema.JsonSchema.FromText(OrderSchema);
 
-    private readonly List<string> disagreements = [];
+    // The first example of each kind.
+    private readonly Dictionary<string, string> disagreements = [];
 
     [Fact]
     public void Mutated_payloads_are_judged_as_the_libraries_judge_them()
     {
         bool[][] verdicts = [.. Enumerable.Range(0, 40).SelectMany(Compare)];
-        Assert.True(disagreements.Count == 0, string.Join('\n', disagreements));
+        Assert.True(disagreements.Count == 0, string.Join('\n', disagreements.Values));
         foreach (int language in Enumerable.Range(0, 3))
             Assert.InRange(verdicts.Count(each => each[language]), 20, verdicts.Length - 20);
     }
@@ -67,9 +69,9 @@ public sealed partial class LibraryAgreementTests
     {
         double minutes = double.Parse(Environment.GetEnvironmentVariable("MOLDAU_MINUTES") ?? "10", CultureInfo.InvariantCulture);
         int seed = 0;
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalMinutes < minutes && disagreements.Count < 20; seed++)
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalMinutes < minutes; seed++)
             Compare(seed);
-        Assert.True(disagreements.Count == 0, string.Join('\n', disagreements));
+        Assert.True(disagreements.Count == 0, string.Join('\n', disagreements.Values));
         TestContext.Current.TestOutputHelper!.WriteLine($"{seed * MutantsPerSeed} payloads in each language");
     }
 
@@ -149,10 +151,13 @@ public sealed partial class LibraryAgreementTests
         return Succeeds(() => isValid = OtherJson.Evaluate(value).IsValid) && Agree(objection, isValid, data, seed);
     }
 
-    private bool Agree(string? objection, bool isValid, byte[] data, int seed)
+    private bool Agree(string? objection, bool isValid, byte[] data, int seed, [CallerMemberName] string language = "")
     {
         if (isValid != (objection is null))
-            disagreements.Add($"seed {seed}: the library says {isValid}, and the check '{objection}', for {Convert.ToHexString(data)}");
+            disagreements.TryAdd(
+                $"{language} {string.Concat((objection ?? "").Where(char.IsLetter))}",
+                $"{language}, seed {seed}: the library says {isValid}, and the check '{objection}', for {Convert.ToHexString(data)}"
+            );
         return isValid;
     }
 
