@@ -22,7 +22,8 @@ internal static class CompareBench
         KafkaPeer? peer = KafkaPeer.FindAt(options.Peer)?.WithServer(ComparisonTable.KafkaHeap, KafkaOptions);
         if (options.Peer != null && peer == null)
             throw new LoadUsageException($"no Apache Kafka with Java at {options.Peer}");
-        List<Contender> contenders = [Contender.Moldau(options.Executable ?? await PublishedNode.MakeAsync())];
+        string executable = options.Executable ?? await PublishedNode.MakeAsync();
+        List<Contender> contenders = [Contender.Moldau(executable)];
         string state = Pressure.Require(options.IsBusyAccepted ? Pressure.Now() : await Pressure.CalmAsync(), options.IsBusyAccepted);
         if (options.Baseline is { } baseline)
             contenders.Add(Contender.Moldau(baseline, isBaseline: true));
@@ -38,7 +39,7 @@ internal static class CompareBench
             if (options.ReplacesResults)
                 ResultsFile.Write(ResultsChart.ResultsPath, "compare", table);
         });
-        await new Comparison(contenders, cells, options.Scale with { Tools = peer }, log).RunAsync(options.Runs);
+        await new Comparison(contenders, cells, options.Scale with { Tools = peer, Executable = executable }, log).RunAsync(options.Runs);
         Console.WriteLine();
         Console.WriteLine(table);
         // Only now, because the table of an unfinished run lacks cells that the chart shows.

@@ -13,6 +13,9 @@ internal sealed record CellScale
     /// <summary>The least that such a cell moves.</summary>
     public long SmallBytesMin { get; init; }
 
+    /// <summary>The moldau executable for cells that run more than a broker, whichever broker is measured.</summary>
+    public string Executable { get; init; } = "";
+
     /// <summary>How long cells take that are bound by time.</summary>
     public required TimeSpan Time { get; init; }
 

@@ -50,7 +50,7 @@ internal sealed class ScheduleCell()
         using var ended = new CancellationTokenSource(Limits.StockRun);
         int measured = (int)(PerSecond * scale.LatencyTime.TotalSeconds);
         await FillAsync(producer, schedules.Name, target.Name, measured);
-        var setup = new WorkerSetup(broker.Bootstrap, schedules.Name, target.Name);
+        var setup = new WorkerSetup(scale.Executable, broker.Bootstrap, schedules.Name, target.Name);
         await using (var first = new Worker(setup))
         {
             await first.CreateConnectorAsync(ended.Token);
@@ -113,7 +113,7 @@ internal sealed class ScheduleCell()
         return delays;
     }
 
-    private sealed record WorkerSetup(string Bootstrap, string Schedules, string Target)
+    private sealed record WorkerSetup(string Executable, string Bootstrap, string Schedules, string Target)
     {
         public int Port { get; } = FreePorts.NextPair();
     }
@@ -134,7 +134,7 @@ internal sealed class ScheduleCell()
                 ["CONNECT_LISTENERS"] = $"http://127.0.0.1:{setup.Port}",
                 ["CONNECT_EXACTLY_ONCE_SOURCE_SUPPORT"] = "enabled",
             };
-            process = Process.Start(ChildProcess.Describe(MoldauProgram.BuiltExecutable(), ["connect"], properties))!;
+            process = Process.Start(ChildProcess.Describe(setup.Executable, ["connect"], properties))!;
             process.BeginOutputReadLine();
             process.BeginErrorReadLine();
         }
