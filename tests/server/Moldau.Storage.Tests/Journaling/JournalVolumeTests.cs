@@ -4,6 +4,7 @@ using Moldau.Runtime.Files;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Verification;
 using static Moldau.Storage.Tests.Journaling.JournalDisk;
 
@@ -355,6 +356,19 @@ public sealed class JournalVolumeTests
         };
         store["a", 0].Write("v", 1);
         Assert.Equal((stall, TimeSpan.Zero), (ofJournal, directory.StalledFor));
+    }
+
+    [Fact]
+    public async Task The_release_also_yields_to_producers_whose_frames_go_to_the_other_volume()
+    {
+        await using TestStore store = await WriteAsync();
+        IoScheduler io = store["a", 0].Directory.Io;
+        store.Time.Advance(TimeSpan.FromSeconds(6));
+        IoShare idle = io.ShareOf(IoClass.Release);
+
+        store["a", 0].Write("v", 1);
+
+        Assert.InRange(io.ShareOf(IoClass.Release).Bytes, 1, idle.Bytes / 8);
     }
 
     private static bool IsOnVolume(string path) => path.StartsWith(Volume, StringComparison.Ordinal);
