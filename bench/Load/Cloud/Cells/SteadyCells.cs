@@ -43,8 +43,9 @@ internal static class SteadyCells
     public static async Task<Reading[]> FullAsync(CloudCluster cluster, string topic, string settings)
     {
         await cluster.SlowDownAsync(cluster.Options.Slowness ?? FullSpeedSlowness);
-        // The ring of the journal grows to the size for this load. Its zeros are written once in the life of a process.
-        await cluster.ProduceAsync(topic, cluster.Options.Seconds(12), settings);
+        // The ring of the journal grows to the size for this load. Its zeros are written once in the life of a process. On a volume of
+        // its own it takes twice the load, and grows for longer.
+        await cluster.ProduceAsync(topic, cluster.Options.Seconds(cluster.Options.HasJournalVolume ? 36 : 12), settings);
         VolumeCounts before = await cluster.DrainAsync(),
             journalBefore = cluster.JournalCounts;
         var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(24), settings);
