@@ -27,7 +27,10 @@ internal sealed class ConsolePagesCell()
         LargestRecordBytes = 1_000_000,
         Requests = 11;
 
-    // {0} is the topic or subject of one size. The pages of one table, mirror or connector need services that this node lacks.
+    private static readonly TimeSpan LongestPreparation = TimeSpan.FromMinutes(3),
+        PollPause = TimeSpan.FromMilliseconds(200);
+
+    // {0} is the name of the topic, group, subject, table, mirror and connector of one size.
     private static readonly (string Name, string Address)[] Pages =
     [
         ("a record of 1 MB", "record?topic={0}&partition=1&offset=0"),
@@ -46,6 +49,9 @@ internal sealed class ConsolePagesCell()
         ("schemas", "schemas"),
         ("a schema", "schema?subject={0}"),
         ("the schema editor", "edit-schema?subject={0}"),
+        ("a table", "table?name={0}"),
+        ("a mirror", "mirror?name={0}"),
+        ("a connector", "connector?name={0}"),
         ("a broker", "broker?id=1"),
         ("a client", "client?id=moldau-console"),
         ("an access check", "access?user=user-0&operation=read&resource=many-0"),
@@ -53,6 +59,7 @@ internal sealed class ConsolePagesCell()
             [
                 "users",
                 "quotas",
+                "usage",
                 "brokers",
                 "clients",
                 "events",
@@ -73,24 +80,67 @@ internal sealed class ConsolePagesCell()
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
         int port = FreePorts.NextPair();
+        using HttpClient browser = ClientOf(port),
+            registry = ClientOf(port + 1),
+            connect = ClientOf(FreePorts.NextPair());
+        // The source of the mirrors lends its folder to the tables and connectors.
+        await using BrokerUnderTest source = await BrokerUnderTest.StartAsync(contender, Tier);
+        string folder = Directory.CreateDirectory(Path.Combine(source.Folder, "files")).FullName;
         var settings = new Dictionary<string, string>
         {
             ["moldau.console.listener"] = $"{port}",
             ["moldau.console.wait.ms"] = "60000",
+            ["moldau.console.connect.url"] = $"{connect.BaseAddress}",
+            ["moldau.tables.places"] = folder,
             ["moldau.registry.listener"] = $"{port + 1}",
             ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             ["super.users"] = "User:ANONYMOUS",
         };
         await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier, beside: settings);
-        using HttpClient browser = ClientOf(port),
-            registry = ClientOf(port + 1);
-        await AddManyAsync(broker.Client.Admin, registry, 0, Usual);
-        await AddLargeAsync(broker, registry, "usual", 1);
-        double[] usual = await TimeAsync(browser, "usual");
-        await AddManyAsync(broker.Client.Admin, registry, Usual, Usual * Factor);
-        await AddLargeAsync(broker, registry, "tenfold", Factor);
-        double[] tenfold = await TimeAsync(browser, "tenfold");
+        await using var services = new ConsoleServices(broker, source, folder, connect);
+        await services.StartAsync();
+        double[] usual = await MeasureRoundAsync("usual", 0, 1),
+            tenfold = await MeasureRoundAsync("tenfold", Usual, Factor);
         return [.. tenfold, tenfold.Zip(usual, static (large, small) => large / small).Max()];
+
+        async Task<double[]> MeasureRoundAsync(string name, int present, int factor)
+        {
+            await AddManyAsync(broker.Client.Admin, registry, present, Usual * factor);
+            await AddLargeAsync(broker, registry, name, factor);
+            await services.AddAsync(name, factor);
+            await UntilShownAsync(browser, name, ConsoleServices.Usual * factor);
+            return await TimeAsync(browser, name);
+        }
+    }
+
+    /// <summary>Waits until a server answers with a text.</summary>
+    /// <exception cref="ReplayException">It does not in time.</exception>
+    public static async Task UntilAsync(HttpClient client, string address, string text)
+    {
+        long began = Stopwatch.GetTimestamp();
+        string answer = "";
+        while (!answer.Contains(text, StringComparison.Ordinal))
+        {
+            if (Stopwatch.GetElapsedTime(began) > LongestPreparation)
+                throw new ReplayException($"{client.BaseAddress}{address} lacks '{text}': {answer}");
+            await Task.Delay(PollPause);
+            try
+            {
+                answer = await client.GetStringAsync(address);
+            }
+            catch (HttpRequestException e)
+            {
+                answer = e.Message;
+            }
+        }
+    }
+
+    private static async Task UntilShownAsync(HttpClient browser, string name, int count)
+    {
+        foreach (string table in (string[])[name, $"{name}-{count - 1}"])
+            await UntilAsync(browser, $"table?name={table}", "data-title=\"Column\"");
+        await UntilAsync(browser, $"mirror?name={name}", $">{count} topics");
+        await UntilAsync(browser, $"connector?name={name}-{count - 1}", ">1 of 1<");
     }
 
     private static HttpClient ClientOf(int port) =>
