@@ -34,8 +34,7 @@ public sealed class UnusedTopicTests : IAsyncLifetime
             },
         ];
         await kafka.Client.Admin.Topics.CreateAsync(topics, cancellation: Cancellation);
-        await kafka.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await kafka.AdvanceAsync(TimeSpan.FromDays(2));
+        await PassTwoDaysAsync();
         Assert.Equal(["idle", "weekly"], await UnusedAsync());
     }
 
@@ -51,7 +50,7 @@ public sealed class UnusedTopicTests : IAsyncLifetime
         await kafka.StopNodeAsync(3);
         Assert.Equal(["idle"], await UnusedAsync());
 
-        await kafka.AdvanceAsync(TimeSpan.FromDays(2));
+        await PassTwoDaysAsync();
         Assert.Equal(["idle", "weekly"], await UnusedAsync());
     }
 
@@ -75,6 +74,13 @@ public sealed class UnusedTopicTests : IAsyncLifetime
             kafka.Clock.Skip(TimeSpan.FromSeconds(5));
         await Task.WhenAll(alone, kafka.StartNodeAsync(2), kafka.StartNodeAsync(3));
         Assert.Equal(["idle", "weekly"], await UnusedAsync());
+    }
+
+    // A broker dates a use or a move by the time at which it samples it, so the samples have to come before the jump.
+    private async Task PassTwoDaysAsync()
+    {
+        await kafka.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await kafka.AdvanceAsync(TimeSpan.FromDays(2));
     }
 
     private async Task<string[]> UnusedAsync()
