@@ -1,7 +1,7 @@
 # As people write it for confluentinc/cp-kafka, but for the image.
 services:
   kafka:
-    image: moldau-kafka
+    image: moldau-for-cp-kafka
     command: /etc/confluent/docker/run
     ports: ["127.0.0.1:9092:9092"]
     volumes: ["data:/var/lib/kafka/data"]
@@ -24,7 +24,7 @@ services:
       retries: 60
 
   init:
-    image: moldau-kafka
+    image: moldau-for-cp-kafka
     depends_on:
       kafka: {condition: service_healthy}
     entrypoint: [/bin/sh, -ec]

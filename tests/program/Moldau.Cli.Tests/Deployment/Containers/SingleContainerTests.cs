@@ -83,6 +83,61 @@ public sealed class SingleContainerTests(ContainerEngine engine, MoldauCli cli)
         Assert.Equal(["kept"], await ConsumeAsync());
     }
 
+    // The image for cp-kafka stands in for that of Confluent: both declare the same volume.
+    [Fact]
+    public async Task The_first_start_names_the_volume_of_cp_kafka_and_the_command_of_the_guide_finds_it()
+    {
+        await engine.BeginAsync();
+        string[] variables =
+        [
+            "--env=KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181",
+            "--env=KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092",
+        ];
+        Assert.DoesNotContain("earlier topics", await StartNodeAsync([.. variables, "moldau-for-cp-kafka"]), StringComparison.Ordinal);
+        await ProduceAsync("kept");
+        await PodmanAsync("rm", "--force", "--time=120", "node");
+        Assert.Contains("earlier topics may be", await StartNodeAsync([.. variables, "moldau-kafka"]), StringComparison.Ordinal);
+
+        string guide = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "deploy", "kafka-images.md")),
+            command = guide.Split("```").Single(static block => block.Contains("dangling=true", StringComparison.Ordinal)),
+            docker = $$"""docker() { if [ "$1" = run ]; then "{{Folder}}/engine.sh" "$@"; else podman "$@"; fi; }""";
+        Finished found = await CallAsync("in", "sh", "-c", docker + command);
+        Assert.Contains("orders-0", found.Lines);
+
+        await PodmanAsync("rm", "--force", "--time=120", "node");
+        await StartNodeAsync([.. variables, $"--volume={found.Lines[0].TrimEnd(':')}:/var/lib/kafka/data", "moldau-kafka"]);
+        Assert.Equal(["kept"], await ConsumeAsync());
+    }
+
+    [Fact]
+    public async Task Compose_hands_the_anonymous_volume_to_the_image_for_cp_kafka()
+    {
+        await engine.BeginAsync();
+        string[] compose = ["compose", Path.Join(Folder, "anonymous.yaml")];
+        await CallAsync([.. compose, "up", "--detach", "--wait"]);
+        await ProduceAsync("kept");
+
+        await CallAsync([.. compose, "up", "--detach", "--wait", "--force-recreate"]);
+
+        Assert.Equal(["kept"], await ConsumeAsync());
+    }
+
+    [Fact]
+    public async Task One_of_several_brokers_whose_ZooKeeper_was_removed_is_refused()
+    {
+        await engine.BeginAsync();
+        Finished refused = await TryAsync(
+            "run",
+            "--rm",
+            "--timeout=60",
+            "--env=KAFKA_BROKER_ID=1",
+            "--env=KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3",
+            "moldau-for-cp-kafka"
+        );
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains("would be alone", refused.Errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_file_for_ZooKeeper_without_a_volume_keeps_its_topics_and_runs_scripts_with_sh()
     {
