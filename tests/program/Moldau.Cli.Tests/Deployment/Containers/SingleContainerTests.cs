@@ -103,9 +103,10 @@ public sealed class SingleContainerTests(ContainerEngine engine, MoldauCli cli)
             docker = $$"""docker() { if [ "$1" = run ]; then "{{Folder}}/engine.sh" "$@"; else podman "$@"; fi; }""";
         Finished found = await CallAsync("in", "sh", "-c", docker + command);
         Assert.Contains("orders-0", found.Lines);
+        string volume = found.Lines.TakeWhile(static line => line != "orders-0").Last(static line => line.EndsWith(':'))[..^1];
 
         await PodmanAsync("rm", "--force", "--time=120", "node");
-        await StartNodeAsync([.. variables, $"--volume={found.Lines[0].TrimEnd(':')}:/var/lib/kafka/data", "moldau-kafka"]);
+        await StartNodeAsync([.. variables, $"--volume={volume}:/var/lib/kafka/data", "moldau-kafka"]);
         Assert.Equal(["kept"], await ConsumeAsync());
     }
 
