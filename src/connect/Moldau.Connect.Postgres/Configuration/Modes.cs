@@ -61,7 +61,7 @@ internal enum NameMode
     AvroUnicode,
 }
 
-/// <summary>Defines what becomes of a column whose type has no field of its own.</summary>
+/// <summary>Defines how a column is handled if its type has no matching field type.</summary>
 internal enum UnknownTypes
 {
     Text,

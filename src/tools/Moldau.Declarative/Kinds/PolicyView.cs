@@ -73,7 +73,7 @@ internal sealed class PolicyView(Planner planner, ExistingTopics existing, IRead
                 ? topic.ReplicationFactor
                 : Math.Max(policy.LeastFactor, DefaultOf(TopicDefaultKeys.DefaultReplicationFactor));
         var shape = new TopicShape(topic.Name, filled, partitions, (long)partitions * factor, factor);
-        // Existing topics do not tell of a policy with a longer prefix, so only the cluster can refuse this topic then.
+        // Existing topics do not reveal a policy with a longer prefix, so only the cluster can refuse this topic.
         if (planner.Policies is null)
             Tally.Count(policy, null, shape);
         else

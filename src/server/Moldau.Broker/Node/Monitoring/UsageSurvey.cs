@@ -88,7 +88,7 @@ internal sealed class UsageSurvey(NodeContext node, StoragePart storage, NodeRep
         };
     }
 
-    // A total that includes hidden topics would tell of them, and a mere reader of one topic does not learn the limits of its team.
+    // A total that includes hidden topics would reveal them. A user who can only read a topic must not see its team's limits.
     private static IEnumerable<PolicyUsage> PoliciesOf(PolicyJudge judge, ILookup<bool, TopicImage> byVisibility, Access reader)
     {
         HashSet<string?> NamesOf(IEnumerable<TopicImage> topics) => [.. topics.Select(topic => judge.Policies.For(topic.Name)?.Name)];
