@@ -50,6 +50,8 @@ public sealed class DataCheckTests
     [InlineData("""{"a":1,"b":2}{}""", "it is not JSON")]
     [InlineData("""{"a":1,"a":2}""", "$ lacks the required property b")]
     [InlineData("""{"a":"x","b":2}""", "$.a does not have the type integer")]
+    [InlineData("""{"a":"x","b":2,"a":1}""", "$.a does not have the type integer")]
+    [InlineData("""{"a":1,"b":2,"a":"x"}""", "$.a does not have the type integer")]
     [InlineData("""{"a":1,"b":2,"\ud800":3}""", "surrogate")]
     public void JSON_is_checked(string json, string? reason) =>
         Check(SchemaType.Json, """{"properties":{"a":{"type":"integer"}},"required":["a","b"]}""", Encoding.UTF8.GetBytes(json), reason);

@@ -146,6 +146,9 @@ public sealed partial class LibraryAgreementTests
         JsonElement value = default;
         if (!Succeeds(() => value = JsonElement.Parse(new UTF8Encoding(false, true).GetString(data))))
             return Agree(objection, isValid: false, data, seed);
+        // The library reads one value of a key that an object has twice. Consumers may read the other, so the check judges both.
+        if (objection is not null && !Succeeds(() => JsonElement.Parse(data, new JsonDocumentOptions { AllowDuplicateProperties = false })))
+            return false;
         // The library has no verdict on numbers beyond a decimal.
         bool isValid = false;
         return Succeeds(() => isValid = OtherJson.Evaluate(value).IsValid) && Agree(objection, isValid, data, seed);
