@@ -95,6 +95,11 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         return all with { Topics = [.. all.LiveTopics] };
     }
 
+    /// <summary>Returns whether the result of <see cref="DescribePoint"/> has the saved secrets, as far as this node can open them.</summary>
+    public bool HaveSameSecrets(SavedMetadata described, SavedMetadata saved) =>
+        described.SecretCount == saved.SecretCount
+        && (described.Secrets.AsSpan().SequenceEqual(saved.Secrets) || SecretBox.Open(saved.Secrets, services.Options.Secret!) is null);
+
     // The marker alone says who owns the store. The other cluster may trust an earlier one for a while, and a take-over by an earlier
     // release writes its metadata just before its marker.
     private async Task<BackupState> TakeBackAsync(BackupState foreign, MetadataImage image, CancellationToken cancellation)

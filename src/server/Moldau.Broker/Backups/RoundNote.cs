@@ -38,9 +38,14 @@ internal sealed class RoundNote(BackupServices services, IFileSystem files, LogS
         Task<bool> saving = store.TrySaveHighWatermarksAsync();
         coveredMs =
             await saving.EndsWithinAsync(CheckpointTime, services.Scheduler) && await saving ? timeMs : coveredMs ?? round.TimeMs - 1;
-        await services.TryOnDiskAsync(directory, FileName, () =>
-            AtomicFile.Write(files, directory, FileName, TextChecksum.Seal(FileName, $"{timeMs} {SettingsOf(state.Metadata!)} {coveredMs}"))
-        );
+        await WriteAsync(new Content(timeMs, SettingsOf(state.Metadata!), coveredMs.Value));
+    }
+
+    /// <summary>Replaces the file, unless the disk fails.</summary>
+    public Task WriteAsync(Content content)
+    {
+        string text = TextChecksum.Seal(FileName, $"{content.TimeMs} {content.Settings} {content.CoveredMs}");
+        return services.TryOnDiskAsync(directory, FileName, () => AtomicFile.Write(files, directory, FileName, text));
     }
 
     /// <summary>Reads the file. The content is null if the file is missing or damaged.</summary>
@@ -68,7 +73,7 @@ internal sealed class RoundNote(BackupServices services, IFileSystem files, LogS
 
     /// <summary>Represents the content of the file.</summary>
     /// <param name="TimeMs">The time of the last round.</param>
-    /// <param name="Settings">The hash of the settings at that time.</param>
+    /// <param name="Settings">The hash of the settings at that time, or at the last start that was refused.</param>
     /// <param name="CoveredMs">The time of the last round before which the high watermarks were checkpointed.</param>
     public sealed record Content(long TimeMs, string Settings, long CoveredMs);
 }

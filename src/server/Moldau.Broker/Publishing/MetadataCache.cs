@@ -26,6 +26,16 @@ internal sealed class MetadataCache
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>
+    /// Gets or sets the offset after which the metadata log has changed only the states of nodes and replicas. After a snapshot, it is at
+    /// least that of the snapshot. It may be ahead of the image.
+    /// </summary>
+    public long SettingsOffset
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets or sets the node id of the active controller; -1 if there is none.</summary>
     public int ControllerId { get; set; } = -1;
 

@@ -3,6 +3,7 @@ using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
+using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Runtime;
 
@@ -47,7 +48,12 @@ internal sealed class MetadataPublisher(
     public async ValueTask HandleCommitAsync(CommittedBatch batch)
     {
         foreach (MetadataRecord record in batch.Records)
+        {
             delta.Replay(record.Message);
+            if (!IsStateOfNode(record.Message))
+                cache.SettingsOffset = batch.LastOffset;
+        }
+
         last = new MetadataProvenance(batch.LastOffset, batch.Epoch, batch.AppendTimestampMs);
         snapshots.Committed(batch);
         batchesTaken++;
@@ -67,6 +73,7 @@ internal sealed class MetadataPublisher(
 
         delta.FinishSnapshot();
         last = new MetadataProvenance(snapshot.Id.Offset - 1, snapshot.Id.Epoch, snapshot.LastContainedLogTimestampMs);
+        cache.SettingsOffset = last.LastContainedOffset;
         snapshots.Loaded();
         if (snapshot.Id.Offset >= raft.Status.HighWatermark)
             await PublishAsync();
@@ -77,6 +84,18 @@ internal sealed class MetadataPublisher(
         cache.ControllerId = leaderId;
         return ValueTask.CompletedTask;
     }
+
+    // Controllers write these by themselves, as nodes come and go.
+    private static bool IsStateOfNode(IMessage record) =>
+        record
+            is NoOpRecord
+                or RegisterControllerRecord
+                or RegisterBrokerRecord
+                or BrokerRegistrationChangeRecord
+                or FenceBrokerRecord
+                or UnfenceBrokerRecord
+                or ClearElrRecord
+                or PartitionChangeRecord { Replicas: null, RemovingReplicas: null };
 
     // A running broker would delete the logs of all topics that the recovered metadata lacks. A starting one keeps them.
     private void RefuseRewind(MetadataRecord record)

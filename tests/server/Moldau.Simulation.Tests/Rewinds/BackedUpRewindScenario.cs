@@ -45,7 +45,6 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
     private async Task<string> RunAsync()
     {
         await incident.BeginAsync(ids.Length, ids, hasBackup: true);
-        await NotedAsync();
         bool isCold = !putsBackLate && random.Chance(500),
             hasLaterTopic = !putsBackLate && random.Chance(300),
             hasLaterSetting = !putsBackLate && random.Chance(300);
@@ -86,15 +85,6 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
             throw new BrokenPromiseException("the nodes refuse in vain");
         string outcome = hasRefused || isHeld ? await RemedyAsync(latest, isHeld) : await GoOnAsync(Copied, "whole");
         return $"all disks with a backup on {ids.Length}: {outcome}";
-    }
-
-    // The note of a broker is a witness for the settings only if they have not changed since its last round (docs/design/damage.md#limits).
-    private Task NotedAsync()
-    {
-        long nowMs = incident.Cluster.NowMs;
-        bool HasRound(int id) =>
-            incident.Cluster.Backups.Any(backup => backup.State.LastRounds.Values.Any(round => round.NodeId == id && round.TimeMs > nowMs));
-        return incident.Cluster.UntilAsync(() => Array.TrueForAll(ids, HasRound));
     }
 
     // A round that begins just after a change may run on a broker whose metadata do not show it yet.

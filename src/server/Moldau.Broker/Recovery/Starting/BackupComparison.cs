@@ -51,6 +51,9 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
         if (Behind().Length > 0)
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         string? later = await FindLaterMetadataAsync(state, noted.Settings, isCopy);
+        // The log grows with each refused start, and may get a snapshot beyond the saved offset.
+        if (later is not null)
+            await note.WriteAsync(noted with { Settings = RoundNote.SettingsOf(saver.DescribePoint(state, metadata.Image)) });
         return (later, Behind()) switch
         {
             (null, []) => null,
@@ -107,10 +110,17 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
             return "rounds of this broker, whose metadata are lost";
         if (saved is null)
             return null;
-        // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
+        // The end of the metadata log does not tell, because a new log overtakes the lost one. Settings must equal the saved ones unless
+        // they have changed since. A snapshot hides when they last changed, but then they may still be as noted.
         string later = RoundNote.SettingsOf(saved, withDefaults: isCopy);
-        bool HasSettings(SavedMetadata own) =>
-            RoundNote.SettingsOf(own) != settings || RoundNote.SettingsOf(own, withDefaults: isCopy) == later;
+        bool HasSettings(SavedMetadata own)
+        {
+            bool isSame = RoundNote.SettingsOf(own, withDefaults: isCopy) == later;
+            if (metadata.SettingsOffset <= saved.Offset)
+                return isSame && (!isCopy || saver.HaveSameSecrets(own, saved));
+            return isSame || RoundNote.SettingsOf(own) != settings;
+        }
+
         bool HasTopics(MetadataImage image) =>
             saved.LiveTopics.All(topic => saver.History.Knows(topic.Id, image))
             && !state.Logs.Any(each =>
