@@ -59,4 +59,13 @@ public sealed class VolumeRulesTests
         Assert.Equal(advised is null ? [] : [RuleNames.DiskThrottled], findings.Select(static each => each.Rule));
         Assert.All(findings, each => Assert.Contains($"write {advised} to", each.Remedies[0].Text, StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void The_latency_of_a_journal_elsewhere_is_not_compared_with_the_read_target()
+    {
+        NodeGauge[] gauges = [new(NodeGauge.WriteLatencyMs, "/data", 4.2), new(NodeGauge.ReadTargetMs, "/data", 2)];
+        var settings = new BrokerSettings(2, [new ConfigEntry("moldau.journal.dir", "/journal", default, true, false, [], null)]);
+
+        Assert.Empty(VolumeRules.Apply(2, gauges, settings));
+    }
 }

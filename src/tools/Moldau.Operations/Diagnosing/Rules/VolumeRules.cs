@@ -28,7 +28,8 @@ internal static class VolumeRules
         foreach (IGrouping<string, NodeGauge> directory in gauges.GroupBy(static gauge => gauge.Label))
         {
             var volume = new Volume(broker, directory.Key, name => directory.FirstOrDefault(gauge => gauge.Name == name)?.Value ?? 0);
-            bool isThrottled = volume[NodeGauge.ReadTargetMs] is > 0 and var target && volume[NodeGauge.WriteLatencyMs] >= target;
+            double targetMs = volume[NodeGauge.ReadTargetMs];
+            bool isThrottled = HasJournal(volume, settings) && targetMs > 0 && volume[NodeGauge.WriteLatencyMs] >= targetMs;
             if (isThrottled)
                 yield return Throttled(volume);
             if (Math.Max(volume[NodeGauge.IopsSaturation], volume[NodeGauge.BandwidthSaturation]) > SaturationMax)
@@ -80,7 +81,7 @@ internal static class VolumeRules
         );
     }
 
-    // A latency is known only after a write to the journal.
+    // The latency is that of the journal's writes, and so says nothing about a volume without the journal.
     private static bool HasJournal(Volume volume, BrokerSettings? settings) =>
         volume[NodeGauge.WriteLatencyMs] > 0 && string.IsNullOrEmpty(settings?.ValueOf(JournalDir));
 
