@@ -3,6 +3,9 @@ using Moldau.Runtime;
 
 namespace Moldau.Http;
 
+/// <summary>Represents a request, or why it is refused.</summary>
+internal union HttpHead(HttpRequest, HttpRefusal);
+
 /// <summary>Reads the heads of the requests on a connection, by RFC 9112.</summary>
 internal sealed class HttpHeadReader(IConnection connection)
 {
@@ -13,8 +16,8 @@ internal sealed class HttpHeadReader(IConnection connection)
     /// <summary>Gets whether the next request has begun to arrive.</summary>
     public bool HasMore => start < end;
 
-    /// <summary>Returns the next request, or why it is refused; neither if the client has closed the connection.</summary>
-    public async Task<(HttpRequest? Request, HttpRefusal? Refusal)> ReadAsync()
+    /// <summary>Returns the next head; null if the client has closed the connection.</summary>
+    public async Task<HttpHead?> ReadAsync()
     {
         byte[] head = new byte[HttpLimits.HeadBytes];
         received.AsSpan(start..end).CopyTo(head);
@@ -36,15 +39,15 @@ internal sealed class HttpHeadReader(IConnection connection)
             }
 
             if (end == head.Length)
-                return (null, new HttpRefusal(431, $"the request has more than {head.Length} bytes"));
+                return new HttpRefusal(431, $"the request has more than {head.Length} bytes");
             int count = await connection.ReceiveAsync(head.AsMemory(end), CancellationToken.None);
             if (count == 0)
-                return (null, null);
+                return null;
             end += count;
         }
     }
 
-    private static (HttpRequest?, HttpRefusal?) Parse(List<string> lines)
+    private static HttpHead Parse(List<string> lines)
     {
         if (
             lines[0].Split(' ') is not [var method, var target, var version]
@@ -52,19 +55,19 @@ internal sealed class HttpHeadReader(IConnection connection)
             || !IsTarget(target)
             || !IsVersion(version)
         )
-            return (null, new HttpRefusal(400, "this is not an HTTP/1.1 request"));
+            return new HttpRefusal(400, "this is not an HTTP/1.1 request");
         if (version is not ("HTTP/1.1" or "HTTP/1.0"))
-            return (null, new HttpRefusal(505, "only HTTP/1.1 and HTTP/1.0 are served here"));
+            return new HttpRefusal(505, "only HTTP/1.1 and HTTP/1.0 are served here");
         List<KeyValuePair<string, string>> headers = [];
         foreach (string line in lines.Skip(1))
         {
             // Refuses a blank before the colon and a folded line too: sections 5.1 and 5.2.
             if (line.Split(':', 2) is not [var name, var value] || !IsToken(name) || value.AsSpan().ContainsAny('\r', '\0'))
-                return (null, new HttpRefusal(400, "a header is not of the form Name: value"));
+                return new HttpRefusal(400, "a header is not of the form Name: value");
             headers.Add(new(name, value.Trim(' ', '\t')));
         }
 
-        return (new HttpRequest(method, target, version, headers), null);
+        return new HttpRequest(method, target, version, headers);
     }
 
     private static bool IsToken(string text) =>

@@ -66,15 +66,16 @@ internal sealed class HttpServer(IListener listener, Func<HttpRequest, HttpReply
             && !await InTimeAsync(connection.WaitReadableAsync(CancellationToken.None).AsTask(), HttpLimits.IdleTime, connection)
         )
             return false;
-        Task<(HttpRequest?, HttpRefusal?)> reading = heads.ReadAsync();
-        if (!await InTimeAsync(reading, HttpLimits.RequestTime, connection))
+        Task<HttpHead?> reading = heads.ReadAsync();
+        if (!await InTimeAsync(reading, HttpLimits.RequestTime, connection) || await reading is not HttpHead head)
             return false;
-        (HttpRequest? request, HttpRefusal? refusal) = await reading;
-        if (request is null && refusal is null)
-            return false;
-        refusal ??= HttpRefusal.Of(request!, Methods);
-        var reply = new ConnectionReply(connection, request) { ClosesConnection = request is null || IsLast(request) };
-        Task answered = refusal is null ? answer(request!, reply) : refusal.SendAsync(reply);
+        var known = head.Value as HttpRequest;
+        var reply = new ConnectionReply(connection, known) { ClosesConnection = known is null || IsLast(known) };
+        Task answered = head switch
+        {
+            HttpRequest request => HttpRefusal.Of(request, Methods)?.SendAsync(reply) ?? answer(request, reply),
+            HttpRefusal refusal => refusal.SendAsync(reply),
+        };
         return await InTimeAsync(answered, HttpLimits.AnswerTime, connection) && !reply.ClosesConnection;
     }
 

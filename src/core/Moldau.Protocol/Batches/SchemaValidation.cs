@@ -56,7 +56,5 @@ public interface ISchemaSource
     Task<SchemaReading> ReadAsync();
 }
 
-/// <summary>Represents an attempt to read the latest schemas.</summary>
-/// <param name="View">The schemas; null if they could not be read.</param>
-/// <param name="Failure">Why they could not be read; null if they were.</param>
-public sealed record SchemaReading(ISchemaView? View, string? Failure);
+/// <summary>Represents the latest schemas, or why they could not be read.</summary>
+public union SchemaReading(ISchemaView, string);

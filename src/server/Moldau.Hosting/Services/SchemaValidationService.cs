@@ -49,10 +49,10 @@ internal sealed class SchemaValidationService : INodeService, ISchemaSource
         }
         catch (ConfigException cannotConnect)
         {
-            return new SchemaReading(null, cannotConnect.Message);
+            return cannotConnect.Message;
         }
 
-        return source is { } opened ? await opened.ReadAsync() : new SchemaReading(null, "the broker is starting or stopping");
+        return source is { } opened ? await opened.ReadAsync() : "the broker is starting or stopping";
     }
 
     /// <inheritdoc/>

@@ -48,16 +48,16 @@ internal sealed class SchemaFeed : ISchemaSource, IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, stopped);
         try
         {
-            return new SchemaReading(ViewOf((await follower.ReadAsync(either.Token)).State), null);
+            return ViewOf((await follower.ReadAsync(either.Token)).State);
         }
         catch (KafkaException failure)
         {
-            return new SchemaReading(null, failure.Message.TrimEnd('.'));
+            return failure.Message.TrimEnd('.');
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
             string reason = $"the topic '{SchemaLog.Topic}' has not been read within {Patience.TotalSeconds:0} s";
-            return new SchemaReading(null, stopped.IsCancellationRequested ? "the broker is stopping" : reason);
+            return stopped.IsCancellationRequested ? "the broker is stopping" : reason;
         }
     }
 

@@ -262,7 +262,7 @@ internal sealed class ProduceHandler(
         if (result.Error == ErrorCode.NotLeaderOrFollower)
             AddLeader(context, batch);
         if (result.IsUndecided)
-            answer.ErrorMessage = $"the records cannot be checked against their schemas: {pending.Schemas!.Failure}";
+            answer.ErrorMessage = $"the records cannot be checked against their schemas: {pending.Schemas?.Value}";
         Report(context, batch, result.IsUndecided ? answer.ErrorMessage : result.Reason);
     }
 

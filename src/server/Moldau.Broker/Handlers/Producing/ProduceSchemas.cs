@@ -10,17 +10,17 @@ namespace Moldau.Broker.Handlers;
 /// <param name="source">Returns what the host has given the node; null if it cannot check schemas.</param>
 internal sealed class ProduceSchemas(Func<ISchemaSource?> source)
 {
-    private static readonly SchemaReading Lacking = new(
-        null,
-        "this node runs inside a program whose package does not contain schema validation; run it with 'moldau start'"
-    );
+    private static readonly SchemaReading Lacking =
+        "this node runs inside a program whose package does not contain schema validation; run it with 'moldau start'";
 
     /// <summary>Returns the check for one batch.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="validation">What it demands.</param>
     /// <param name="reading">The result of <see cref="ReadAsync"/> for the request; null if the request has not needed it.</param>
     public IRecordCheck CheckOf(string topic, SchemaValidation validation, SchemaReading? reading) =>
-        (reading?.View ?? source()?.Last)?.CheckOf(topic, validation, isFinal: reading?.View is not null) ?? new WithoutSchemas(validation);
+        reading is ISchemaView latest
+            ? latest.CheckOf(topic, validation, isFinal: true)
+            : source()?.Last?.CheckOf(topic, validation, isFinal: false) ?? new WithoutSchemas(validation);
 
     /// <inheritdoc cref="ISchemaSource.ReadAsync"/>
     public Task<SchemaReading> ReadAsync() => source()?.ReadAsync() ?? Task.FromResult(Lacking);
