@@ -16,8 +16,7 @@ internal static class Program
     {
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
-        if (YoungGeneration.IsNode(Name, args))
-            YoungGeneration.Scale();
+        YoungGeneration.Scale(Name, args);
         // The code of connectors continues after its own sockets, and may block.
         if (args is not ["connect", ..])
             InlineCompletions.Enable();

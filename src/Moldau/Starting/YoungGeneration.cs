@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Moldau.Starting;
 
 /// <summary>
-/// Sizes the youngest generation of the heap by the cores. A collection stops all socket threads, and more threads fill the same size
-/// sooner. The runtime reads the size only when it starts, so the process replaces itself, with the same id, arguments and streams.
+/// Sizes the youngest generation of the heap for a node or a Connect worker. The runtime reads the size only when it starts, so the
+/// process replaces itself, with the same id, arguments and streams.
 /// </summary>
 internal static partial class YoungGeneration
 {
@@ -18,24 +18,35 @@ internal static partial class YoungGeneration
         BytesMin = 4 * BytesPerCore,
         BytesMax = 64 * BytesPerCore;
 
-    // Garbage is outside the memory budget, so it gets only a small part of the heap's limit.
-    private const int HeapParts = 64;
+    // A node's garbage is outside the memory budget, so it gets only a small part of the heap's limit.
+    private const int NodeHeapParts = 64;
 
-    /// <summary>Returns the size for a machine; null if the built-in size stays.</summary>
-    public static long? BytesFor(int cores, long heapBytes) =>
-        Math.Min(Math.Min(cores * BytesPerCore, BytesMax), heapBytes / HeapParts) is >= BytesMin and var bytes ? bytes : null;
+    // A poll of a task holds thousands of records as objects, some megabytes. Each collection copies the polls that are under way.
+    private const long WorkerBytes = 32 << 20;
+    private const int WorkerHeapParts = 16;
 
-    /// <summary>Returns whether a command line runs a node, given the name by which the program was called.</summary>
-    public static bool IsNode(string program, string[] args) =>
-        IsServerStart(program) || (args is [var first, ..] && (first == "start" || IsServerStart(first)));
+    /// <summary>Returns the size for a command line, given the name by which the program was called; null if the built-in size stays.</summary>
+    public static long? BytesFor(string program, string[] args, int cores, long heapBytes)
+    {
+        // A collection stops all threads, and more threads fill the same size sooner.
+        long byCores = Math.Min(cores * BytesPerCore, BytesMax);
+        long bytes = 0;
+        if (IsNode(program, args))
+            bytes = Math.Min(byCores, heapBytes / NodeHeapParts);
+        else if (IsWorker(args))
+            bytes = Math.Min(Math.Max(byCores, WorkerBytes), heapBytes / WorkerHeapParts);
+        return bytes >= BytesMin ? bytes : null;
+    }
 
     /// <summary>
-    /// Starts the program again with a larger size, or with the minimum from the environment. Returns if that is needless or impossible,
-    /// or the environment sets the maximum.
+    /// Starts a node or worker again with a larger size, or with the minimum from the environment. Returns for other commands, if that is
+    /// needless or impossible, or if the environment sets the maximum.
     /// </summary>
-    public static void Scale()
+    public static void Scale(string name, string[] args)
     {
-        long? scaled = BytesFor(Environment.ProcessorCount, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        if (!IsNode(name, args) && !IsWorker(args))
+            return;
+        long? scaled = BytesFor(name, args, Environment.ProcessorCount, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         if (
             !OperatingSystem.IsLinux()
             || Environment.GetEnvironmentVariable(Maximum) is not null
@@ -54,9 +65,14 @@ internal static partial class YoungGeneration
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The node runs with the built-in size.
+            // The process runs with the built-in size.
         }
     }
+
+    private static bool IsNode(string program, string[] args) =>
+        IsServerStart(program) || (args is [var first, ..] && (first == "start" || IsServerStart(first)));
+
+    private static bool IsWorker(string[] args) => args is ["connect", ..];
 
     private static bool IsServerStart(string name) => name is "kafka-server-start" or "kafka-server-start.sh";
 
