@@ -21,30 +21,18 @@ public static class ConnectHost
         using var stop = new CancellationTokenSource();
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop),
             terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        using ILoggerFactory loggers = LoggerFactory.Create(static log =>
-            log.SetMinimumLevel(LogLevel.Trace)
-                .AddSimpleConsole(static format =>
-                {
-                    format.SingleLine = true;
-                    format.UseUtcTimestamp = true;
-                    format.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
-                })
-        );
+        using ILoggerFactory loggers = CreateLoggers();
         try
         {
-            string? path =
-                args.Length <= 1
-                    ? args.FirstOrDefault()
-                    : throw new ConnectException("the only argument is the file with the worker's properties");
-            await using ConnectWorker worker = await ConnectWorker.StartAsync(
-                new()
-                {
-                    Properties = ConnectWorkerOptions.ReadProperties(path),
-                    Plugins = plugins,
-                    LoggerFactory = loggers,
-                },
-                stop.Token
-            );
+            if (args.Length > 1)
+                throw new ConnectException("the only argument is the file with the worker's properties");
+            ConnectWorkerOptions options = new()
+            {
+                Properties = ConnectWorkerOptions.ReadProperties(args.FirstOrDefault()),
+                Plugins = plugins,
+                LoggerFactory = loggers,
+            };
+            await using ConnectWorker worker = await ConnectWorker.StartAsync(options, stop.Token);
             await worker.Completion.WaitAsync(stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -66,4 +54,15 @@ public static class ConnectHost
             stop.Cancel();
         }
     }
+
+    private static ILoggerFactory CreateLoggers() =>
+        LoggerFactory.Create(static log =>
+            log.SetMinimumLevel(LogLevel.Trace)
+                .AddSimpleConsole(static format =>
+                {
+                    format.SingleLine = true;
+                    format.UseUtcTimestamp = true;
+                    format.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
+                })
+        );
 }

@@ -64,7 +64,7 @@ public sealed class WorkerConfigTests
     {
         WorkerConfig config = Read("offset.flush.interval.ms=1", "producer.partitioner=fnv1a");
 
-        Assert.Empty(ClientSettings.Read("", config.Values.Originals, static properties => properties.UnknownNames));
+        Assert.Empty(ClientSettings.Read("", config.Resolved, static properties => properties.UnknownNames));
         Assert.StartsWith("producer.partitioner: this key is unknown", Assert.Single(config.Warnings));
         Assert.Null(ClientSettings.OfWorker(config).ProducerOptions(new()).Partitioner);
     }

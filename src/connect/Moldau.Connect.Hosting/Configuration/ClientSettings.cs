@@ -19,22 +19,11 @@ internal sealed class ClientSettings(WorkerConfig worker, Properties connector)
         Consumer = "consumer",
         Admin = "admin";
 
-    private const string PolicyPackage = "org.apache.kafka.connect.connector.policy.",
-        PolicySuffix = "ConnectorClientConfigOverridePolicy";
-
     /// <summary>Gets the kinds of clients.</summary>
     public static IReadOnlyList<string> Kinds { get; } = [Producer, Consumer, Admin];
 
     /// <summary>Returns the settings of a connector without overrides.</summary>
     public static ClientSettings OfWorker(WorkerConfig worker) => new(worker, new Dictionary<string, string>());
-
-    /// <summary>Returns the short name of an override policy; null if there is no such policy.</summary>
-    public static string? FindPolicy(string name) =>
-        Array.Find(["All", "None", "Principal", "Allowlist"], policy =>
-            name.Equals(policy, StringComparison.OrdinalIgnoreCase)
-            || name == policy + PolicySuffix
-            || name == PolicyPackage + policy + PolicySuffix
-        );
 
     /// <summary>Reads client properties.</summary>
     /// <exception cref="ConfigException">A property is invalid. Its key begins with <paramref name="prefix"/>.</exception>
@@ -57,23 +46,11 @@ internal sealed class ClientSettings(WorkerConfig worker, Properties connector)
     }
 
     /// <summary>Returns an error for each override that the worker's policy does not allow.</summary>
-    public IEnumerable<ConfigProblem> Forbidden()
-    {
-        string policy = FindPolicy(worker.Values.GetString("connector.client.config.override.policy"))!;
-        IReadOnlyList<string> allowed = policy switch
-        {
-            "Principal" => ["security.protocol", "sasl.jaas.config", "sasl.mechanism"],
-            "Allowlist" => worker.Values.GetList("connector.client.config.override.allowlist"),
-            _ => [],
-        };
-        return from kind in Kinds
-            from key in Overrides(kind).Keys
-            where policy != "All" && !allowed.Contains(key)
-            select new ConfigProblem(
-                $"{kind}.override.{key}",
-                $"the worker's connector.client.config.override.policy={policy} does not allow it"
-            );
-    }
+    public IEnumerable<ConfigProblem> Forbidden() =>
+        from kind in Kinds
+        from key in Overrides(kind).Keys
+        where !worker.Overrides.Allows(key)
+        select new ConfigProblem($"{kind}.override.{key}", $"the worker's {worker.Overrides} does not allow it");
 
     /// <summary>Checks the values.</summary>
     /// <exception cref="ConfigException">A value is invalid.</exception>
@@ -87,38 +64,34 @@ internal sealed class ClientSettings(WorkerConfig worker, Properties connector)
 
     /// <summary>Returns how one kind of client connects.</summary>
     public ClientOptions Client(string kind, string clientId) =>
-        Read(kind, properties =>
-            properties.ApplyTo(
-                (
-                    properties["bootstrap.servers"] is { } servers
-                        ? ClientOptions.For(servers)
-                        : new() { BootstrapServers = worker.Client.BootstrapServers }
-                ) with
-                {
-                    ClientId = clientId,
-                }
-            )
-        );
+        Read(kind, properties => properties.ApplyTo(ClusterOf(properties) with { ClientId = clientId }));
 
     /// <summary>Returns the options of a producer.</summary>
     public ProducerOptions ProducerOptions(ProducerOptions defaults) =>
         Read(Producer, properties => properties.ApplyTo(defaults) with { TransactionalId = defaults.TransactionalId });
 
     /// <summary>Returns the options of a sink's consumer.</summary>
-    public ConsumerOptions ConsumerOptions(string connectorName) => Read(Consumer, properties => properties.ApplyTo(
-                new ConsumerOptions
-                {
-                    GroupId = $"connect-{connectorName}",
-                    OffsetReset = OffsetReset.Earliest,
-                    IsolationLevel = IsolationLevel.ReadUncommitted,
-                    CommitStart = true,
-                    // A task that has moved from a dead worker gets its partitions only when its earlier consumer has timed out.
-                    SessionTimeout = properties["heartbeat.interval.ms"] is null
-                        ? worker.Group.SessionTimeout
-                        : new ConsumerOptions().SessionTimeout,
-                    HeartbeatInterval = worker.Group.HeartbeatInterval,
-                }
-            ) with { AutoCommit = false });
+    public ConsumerOptions ConsumerOptions(string connectorName) =>
+        Read(Consumer, properties => properties.ApplyTo(ConsumerDefaults(connectorName, properties)) with { AutoCommit = false });
+
+    private ClientOptions ClusterOf(KafkaProperties properties) =>
+        properties["bootstrap.servers"] is { } servers
+            ? ClientOptions.For(servers)
+            : new() { BootstrapServers = worker.Client.BootstrapServers };
+
+    private ConsumerOptions ConsumerDefaults(string connectorName, KafkaProperties properties) =>
+        new()
+        {
+            GroupId = $"connect-{connectorName}",
+            OffsetReset = OffsetReset.Earliest,
+            IsolationLevel = IsolationLevel.ReadUncommitted,
+            CommitStart = true,
+            // A task that has moved from a dead worker gets its partitions only when its earlier consumer has timed out.
+            SessionTimeout = properties["heartbeat.interval.ms"] is null
+                ? worker.Group.SessionTimeout
+                : new ConsumerOptions().SessionTimeout,
+            HeartbeatInterval = worker.Group.HeartbeatInterval,
+        };
 
     private Properties Overrides(string kind) => ConnectConfig.WithPrefix(connector, $"{kind}.override.");
 
@@ -126,9 +99,9 @@ internal sealed class ClientSettings(WorkerConfig worker, Properties connector)
     {
         // As in Kafka, only the admin client inherits the worker's own credentials. It does not take them to another cluster.
         bool inherits = kind == Admin && !Overrides(kind).ContainsKey("bootstrap.servers");
-        Dictionary<string, string> merged = inherits ? new(worker.Values.Originals) : [];
+        Dictionary<string, string> merged = inherits ? new(worker.Resolved) : [];
         merged.Remove("client.id");
-        foreach ((string key, string value) in worker.Values.WithPrefix($"{kind}.").Concat(Overrides(kind)))
+        foreach ((string key, string value) in ConnectConfig.WithPrefix(worker.Resolved, $"{kind}.").Concat(Overrides(kind)))
             merged[key] = value;
         return Read(connector.Count == 0 ? $"{kind}." : $"{kind}.override.", merged, read);
     }

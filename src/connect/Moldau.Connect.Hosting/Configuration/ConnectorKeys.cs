@@ -8,8 +8,7 @@ namespace Moldau.Connect.Hosting.Configuration;
 /// <summary>Declares the keys that the worker reads from the configuration of a connector.</summary>
 internal static class ConnectorKeys
 {
-    /// <summary>The prefix of the keys with which a source creates topics (KIP-158).</summary>
-    public const string Creation = "topic.creation.";
+    private const string Creation = TopicGroups.Prefix;
 
     /// <summary>Returns all keys of a connector, with those of the converters, transformations and groups that a configuration names.</summary>
     public static ConfigDef For(ConnectPlugins plugins, Plugin connector, Properties config)

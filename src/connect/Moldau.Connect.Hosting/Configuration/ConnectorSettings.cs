@@ -1,6 +1,5 @@
 using Moldau.Connect.Configuration;
 using Moldau.Connect.Converters;
-using Moldau.Connect.Java;
 using Moldau.Connect.Sources;
 using Moldau.Connect.Transforms;
 using Moldau.Security.Sasl.Jaas;
@@ -60,6 +59,18 @@ internal sealed class ConnectorSettings
     public ConnectConfig Values =>
         field ??= unresolved is [var first, ..] ? throw new ConfigException(first.Key, first.Message) : Keys.Parse(resolved);
 
+    /// <summary>Gets the keys of every connector.</summary>
+    /// <exception cref="ConfigException">The configuration is invalid.</exception>
+    public CommonSettings Common => field ??= new(Values);
+
+    /// <summary>Gets the keys that only a source has.</summary>
+    /// <exception cref="ConfigException">The configuration is invalid.</exception>
+    public SourceSettings Source => field ??= new(Values, worker);
+
+    /// <summary>Gets the keys that only a sink has.</summary>
+    /// <exception cref="ConfigException">The configuration is invalid.</exception>
+    public SinkSettings Sink => field ??= new(Values);
+
     /// <summary>Gets the values as the connector gets them.</summary>
     public ConnectConfig PluginValues => Plugin.Config.Parse(Values.Originals);
 
@@ -69,7 +80,7 @@ internal sealed class ConnectorSettings
         List<ConfigProblem> problems = [.. unresolved, .. Keys.Validate(resolved).Select(Explain), .. Clients.Forbidden()];
         if (problems.TrueForAll(static problem => problem.IsWarning))
         {
-            problems.AddRange(IsSource ? [] : FindSinkProblems());
+            problems.AddRange(IsSource ? [] : Sink.FindProblems(Common, worker.GroupId));
             foreach ((string key, string value) in resolved.Where(static pair => IsForLibrary(pair.Key)))
                 problems.AddRange(Try(key, () => Array.ForEach(FilesIn(key, value.Trim()), path => worker.AllowedPath(path))));
         }
@@ -78,8 +89,8 @@ internal sealed class ConnectorSettings
         {
             problems.AddRange(Try("", Clients.Check));
             problems.AddRange(Try("transforms", () => CreateTransformations()));
-            foreach (ConverterRoles role in (ConverterRoles[])[ConverterRoles.Key, ConverterRoles.Value, ConverterRoles.Header])
-                problems.AddRange(Try(KeyOf(role), () => CreateConverter(role).Converter.Dispose()));
+            foreach (ConverterRoles role in ConverterChoice.Roles)
+                problems.AddRange(Try(ConverterChoice.KeyOf(role), () => CreateConverter(role).Converter.Dispose()));
         }
 
         return [.. problems.DistinctBy(static problem => (problem.Key, problem.IsWarning))];
@@ -92,13 +103,13 @@ internal sealed class ConnectorSettings
     /// <summary>Returns the connector's converter with the connector's keys, or else the worker's with the worker's keys, as Kafka does.</summary>
     public (Converter Converter, string ClassName) CreateConverter(ConverterRoles role)
     {
-        string key = KeyOf(role);
-        if (CreateConnector() is SourceConnector { ProducesBytes: true })
-            return CreateByteConverter(key, role);
-        ConnectConfig owner = Values.IsSet(key) ? Values : worker.Values;
+        string key = ConverterChoice.KeyOf(role);
+        ConverterChoice? own = Values.IsSet(key) ? ConverterChoice.Read(Values, role) : null;
+        bool producesBytes = CreateConnector() is SourceConnector { ProducesBytes: true };
+        ConverterChoice choice = producesBytes ? ByteConverter(key, own) : own ?? worker.Converters[role];
         try
         {
-            return (plugins.CreateConverter(owner.GetString(key), owner.WithPrefix(key + "."), role), owner.GetString(key));
+            return (plugins.CreateConverter(choice.ClassName, choice.Config, role), choice.ClassName);
         }
         catch (ConfigException e)
         {
@@ -107,21 +118,11 @@ internal sealed class ConnectorSettings
     }
 
     /// <summary>Returns the configuration of a task as it is stored: with placeholders in place of what they stand for.</summary>
-    public Properties Unresolve(Properties task) =>
-        task.ToDictionary(
-            static pair => pair.Key,
-            pair =>
-                resolved.GetValueOrDefault(pair.Key) == pair.Value ? Given[pair.Key]
-                : resolved.FirstOrDefault(each => each.Value == pair.Value && Given[each.Key] != each.Value).Key is { } origin
-                    ? Given[origin]
-                : pair.Value
-        );
+    public Properties Unresolve(Properties task) => task.ToDictionary(static pair => pair.Key, pair => Unresolve(pair.Key, pair.Value));
 
     /// <summary>Returns the stored configuration of a task as the task gets it.</summary>
     public ConnectConfig ResolveTask(Properties task) =>
         Plugin.Config.Parse(task.ToDictionary(static pair => pair.Key, pair => worker.Resolve(pair.Key, pair.Value)));
-
-    private static string KeyOf(ConverterRoles role) => $"{role.ToString().ToLowerInvariant()}.converter";
 
     // Connectors ask for their own files. Those of clients and converters are read by libraries.
     private static bool IsForLibrary(string key) =>
@@ -156,47 +157,28 @@ internal sealed class ConnectorSettings
         }
     }
 
-    private (Converter Converter, string ClassName) CreateByteConverter(string key, ConverterRoles role)
+    private string Unresolve(string key, string value)
     {
-        const string Bytes = "org.apache.kafka.connect.converters.ByteArrayConverter";
-        return Values.IsSet(key) && plugins.Find(PluginKind.Converter, Values.GetString(key))?.ClassName != Bytes
-            ? throw new ConfigException(key, "this connector passes on the bytes of its records, and needs no converter")
-            : (plugins.CreateConverter(Bytes, new Dictionary<string, string>(), role), Bytes);
+        if (resolved.GetValueOrDefault(key) == value)
+            return Given[key];
+        // The connector may have passed the value of a placeholder on under another key.
+        string? origin = resolved.FirstOrDefault(each => each.Value == value && Given[each.Key] != value).Key;
+        return origin is null ? value : Given[origin];
     }
 
-    private ConfigProblem Explain(ConfigProblem problem) =>
-        Array.Find(WorkerKeys.Converters, each => problem.Key.StartsWith(each.Key + ".", StringComparison.Ordinal)).Key is { } converter
-        && problem.IsWarning
-        && !resolved.ContainsKey(converter)
-            ? problem with
-            {
-                Message = $"this key has no effect unless the connector also sets {converter}.",
-            }
-            : problem;
-
-    private IEnumerable<ConfigProblem> FindSinkProblems()
+    private ConverterChoice ByteConverter(string key, ConverterChoice? own)
     {
-        const string DeadLetters = "errors.deadletterqueue.topic.name",
-            Group = "consumer.override.group.id";
-        IReadOnlyList<string> topics = Values.GetList("topics");
-        string pattern = Values.GetString("topics.regex");
-        string dead = Values.GetString(DeadLetters);
-        if (topics.Count > 0 == pattern.Length > 0)
-        {
-            yield return new("topics", "set exactly one of topics and topics.regex");
-            yield return new("topics.regex", "set exactly one of topics and topics.regex");
-        }
-        else if (dead.Length > 0 && (topics.Contains(dead) || (pattern.Length > 0 && new JavaRegex(pattern).Matches(dead))))
-        {
-            yield return new(topics.Count > 0 ? "topics" : "topics.regex", $"the connector would read its own dead letter topic '{dead}'");
-        }
+        const string Bytes = "org.apache.kafka.connect.converters.ByteArrayConverter";
+        if (own is not null && plugins.Find(PluginKind.Converter, own.ClassName)?.ClassName != Bytes)
+            throw new ConfigException(key, "this connector passes on the bytes of its records, and needs no converter");
+        return new(Bytes, new Dictionary<string, string>());
+    }
 
-        if (dead.Length > 0 && Values.GetString("errors.tolerance") != "all")
-            yield return new(DeadLetters, "without errors.tolerance=all, the first bad record fails the task.", IsWarning: true);
-        if ((Values.GetStringOrNull(Group) ?? $"connect-{Values.GetString("name")}") == worker.GroupId)
-            yield return new(
-                Values.IsSet(Group) ? Group : "name",
-                $"the connector's consumer group would be the workers' group '{worker.GroupId}'"
-            );
+    private ConfigProblem Explain(ConfigProblem problem)
+    {
+        string? converter = Array.Find(WorkerKeys.Converters, each => problem.Key.StartsWith(each.Key + ".", StringComparison.Ordinal)).Key;
+        if (!problem.IsWarning || converter is null || resolved.ContainsKey(converter))
+            return problem;
+        return problem with { Message = $"this key has no effect unless the connector also sets {converter}." };
     }
 }

@@ -15,17 +15,19 @@ internal sealed partial class RestAddress
     /// <summary>The prefix of the keys for HTTPS. Without any such key, those without a prefix count, as in Kafka.</summary>
     public const string TlsPrefix = "listeners.https.";
 
-    private readonly ConnectConfig values;
     private readonly Properties tls;
     private readonly string host;
     private readonly int port;
     private readonly bool isEncrypted;
+    private readonly string? advertisedHost;
+    private readonly int? advertisedPort;
+    private readonly string advertisedScheme;
+    private readonly IReadOnlyList<string> furtherNames;
 
     /// <summary>Reads the address.</summary>
     /// <exception cref="ConfigException">A key is invalid.</exception>
     public RestAddress(ConnectConfig values, bool usesSasl)
     {
-        this.values = values;
         tls = values.WithPrefix(TlsPrefix) is { Count: > 0 } own ? own : values.Originals;
         (host, port, isEncrypted) = values.GetList("listeners") switch
         {
@@ -34,32 +36,37 @@ internal sealed partial class RestAddress
             _ => throw new ConfigException("listeners", "a worker has one listener"),
         };
         host = host.Length == 0 ? "0.0.0.0" : host.Trim('[', ']');
+        advertisedHost = values.GetStringOrNull("rest.advertised.host.name") is { Length: > 0 } name ? name.Trim('[', ']') : null;
+        advertisedPort = values.IsSet("rest.advertised.port") ? values.GetInt("rest.advertised.port") : null;
+        advertisedScheme = values.GetStringOrNull("rest.advertised.listener") ?? (isEncrypted ? "https" : "http");
+        furtherNames = values.GetList("moldau.rest.host.names");
+        HasLogins = values.GetBoolean("moldau.rest.login");
         if (HasLogins && !usesSasl)
             throw new ConfigException("moldau.rest.login", "needs a cluster with SASL: set security.protocol=SASL_SSL or SASL_PLAINTEXT");
     }
 
     /// <summary>Gets whether requests need a user of the cluster.</summary>
-    public bool HasLogins => values.GetBoolean("moldau.rest.login");
+    public bool HasLogins { get; }
 
     /// <summary>Gets what is accepted, but dangerous.</summary>
-    public IEnumerable<string> Warnings =>
-        HasLogins
-        || ClientAuth == "required"
-        || host == "localhost"
-        || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip))
-            ? []
-            :
-            [
-                $"listeners: everyone who reaches {host} can read passwords and run connectors. Set moldau.rest.login=true. Until then only "
-                    + $"requests for localhost, {string.Join(", ", Names)} are served; moldau.rest.host.names adds names",
-            ];
+    public IEnumerable<string> Warnings
+    {
+        get
+        {
+            if (HasLogins || ClientAuth == "required" || IsLoopback)
+                yield break;
+            yield return $"listeners: everyone who reaches {host} can read passwords and run connectors. Set moldau.rest.login=true. Until "
+                + $"then only requests for localhost, {string.Join(", ", Names)} are served; moldau.rest.host.names adds names";
+        }
+    }
 
-    private string AdvertisedHost =>
-        values.GetStringOrNull("rest.advertised.host.name") is { Length: > 0 } name ? name.Trim('[', ']') : ReachableHost;
+    private bool IsLoopback => host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
+
+    private string AdvertisedHost => advertisedHost ?? ReachableHost;
 
     private string ReachableHost => host is "0.0.0.0" or "::" ? Dns.GetHostName() : host;
 
-    private string[] Names => [.. new[] { AdvertisedHost, Dns.GetHostName() }.Union(values.GetList("moldau.rest.host.names"))];
+    private string[] Names => [.. new[] { AdvertisedHost, Dns.GetHostName() }.Union(furtherNames)];
 
     private string? ClientAuth => isEncrypted ? Tls("ssl.client.auth")?.ToLowerInvariant() : null;
 
@@ -92,10 +99,9 @@ internal sealed partial class RestAddress
     /// <summary>Returns the id of the worker, and the URL at which other workers reach it.</summary>
     public (string Id, string Url) Advertise(WebAddress bound)
     {
-        int number = values.IsSet("rest.advertised.port") ? values.GetInt("rest.advertised.port") : bound.Listener.Local.Port;
-        string name = AdvertisedHost.Contains(':', StringComparison.Ordinal) ? $"[{AdvertisedHost}]" : AdvertisedHost,
-            id = string.Create(CultureInfo.InvariantCulture, $"{name}:{number}");
-        return (id, $"{values.GetStringOrNull("rest.advertised.listener") ?? (isEncrypted ? "https" : "http")}://{id}");
+        string name = AdvertisedHost.Contains(':', StringComparison.Ordinal) ? $"[{AdvertisedHost}]" : AdvertisedHost;
+        string id = string.Create(CultureInfo.InvariantCulture, $"{name}:{advertisedPort ?? bound.Listener.Local.Port}");
+        return (id, $"{advertisedScheme}://{id}");
     }
 
     private static (string Host, int Port, bool IsEncrypted) Parse(string text) =>

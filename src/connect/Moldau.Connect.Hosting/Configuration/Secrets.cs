@@ -48,14 +48,21 @@ internal sealed partial class Secrets
     public string Hide(string text)
     {
         foreach (string secret in values)
+            text = Hide(text, secret);
+        return text;
+    }
+
+    // Only whole words: hiding a part of a known word would give the secret away.
+    private static string Hide(string text, string secret)
+    {
+        int from = 0;
+        while (text.IndexOf(secret, from, StringComparison.Ordinal) is >= 0 and var at)
         {
-            // Only whole words: hiding a part of a known word would give the secret away.
-            for (int at = 0; (at = text.IndexOf(secret, at, StringComparison.Ordinal)) >= 0; )
-            {
-                int end = at + secret.Length;
-                bool isPart = (at > 0 && char.IsLetterOrDigit(text[at - 1])) || (end < text.Length && char.IsLetterOrDigit(text[end]));
-                (text, at) = isPart ? (text, at + 1) : (string.Concat(text.AsSpan(0, at), Hidden, text.AsSpan(end)), at + Hidden.Length);
-            }
+            int end = at + secret.Length;
+            bool isPart = (at > 0 && char.IsLetterOrDigit(text[at - 1])) || (end < text.Length && char.IsLetterOrDigit(text[end]));
+            if (!isPart)
+                text = string.Concat(text.AsSpan(0, at), Hidden, text.AsSpan(end));
+            from = at + (isPart ? 1 : Hidden.Length);
         }
 
         return text;

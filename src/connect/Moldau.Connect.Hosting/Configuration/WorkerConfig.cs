@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Configuration;
 using Moldau.Connect.Configuration;
+using Moldau.Connect.Converters;
 using Moldau.ServiceSupport.Providers;
 using ConfigException = Moldau.Connect.Configuration.ConfigException;
 
@@ -23,15 +24,30 @@ internal sealed class WorkerConfig
         Dictionary<string, string> resolved = new(given);
         Resolve(complaints => ConfigProviders.Resolve(resolved, Sources, complaints));
         ConfigDef keys = WorkerKeys.For(plugins, resolved);
-        Values = keys.Parse(resolved);
+        ConnectConfig values = keys.Parse(resolved);
+        Resolved = resolved;
         Secrets = Secrets.None.With(keys, given, resolved);
         Warnings = [.. keys.Validate(resolved).Select(static problem => problem.ToString())];
+        GroupId = values.GetString("group.id");
         Client = ClientSettings.Read("", resolved, properties =>
-            properties.ApplyTo(ClientOptions.For(Values.GetString("bootstrap.servers")))
+            properties.ApplyTo(ClientOptions.For(values.GetString("bootstrap.servers")))
         );
-        Group = ClientSettings.Read("", resolved, ReadGroup);
-        Rest = new RestAddress(Values, Client.Security.UsesSasl);
-        allowed = ReadAllowedPaths();
+        HasClientId = values.IsSet("client.id");
+        Group = ClientSettings.Read("", resolved, properties => ReadGroup(values, properties));
+        Rest = new RestAddress(values, Client.Security.UsesSasl);
+        Overrides = new(values);
+        Converters = ConverterChoice.Roles.ToDictionary(static role => role, role => ConverterChoice.Read(values, role));
+        IsExactlyOnce = values.GetString("exactly.once.source.support") == "enabled";
+        TracksTopics = values.GetBoolean("topic.tracking.enable");
+        AllowsTopicsReset = values.GetBoolean("topic.tracking.allow.reset");
+        CreatesSourceTopics = values.GetBoolean("topic.creation.enable");
+        CreatesInternalTopics = values.GetBoolean("internal.topics.automatic.creation.enable");
+        CommitInterval = ReadTime(values, "offset.flush.interval.ms");
+        StopTime = ReadTime(values, "task.shutdown.graceful.timeout.ms");
+        ConfigTopic = ReadTopic(values, "config.storage.", "configs", 1);
+        OffsetTopic = ReadTopic(values, "offset.storage.", "offsets", values.GetInt("offset.storage.partitions"));
+        StatusTopic = ReadTopic(values, "status.storage.", "status", values.GetInt("status.storage.partitions"));
+        allowed = ReadAllowedPaths(values);
         ClientSettings.OfWorker(this).Check();
         if (new[] { ConfigTopic.Name, OffsetTopic.Name, StatusTopic.Name }.Distinct().Count() < 3)
             throw new ConfigException("config.storage.topic", "the topics for configurations, offsets and statuses must differ");
@@ -39,8 +55,8 @@ internal sealed class WorkerConfig
             Warnings.Add("security.protocol: as in Kafka, connectors do not inherit it. Set it also behind producer. and consumer.");
     }
 
-    /// <summary>Gets the values.</summary>
-    public ConnectConfig Values { get; }
+    /// <summary>Gets the properties without placeholders, from which clients and config providers read their own.</summary>
+    public Properties Resolved { get; }
 
     /// <summary>Gets the secrets among them.</summary>
     public Secrets Secrets { get; }
@@ -56,23 +72,34 @@ internal sealed class WorkerConfig
 
     public RestAddress Rest { get; }
 
-    public string GroupId => Values.GetString("group.id");
+    public OverridePolicy Overrides { get; }
 
-    public bool IsExactlyOnce => Values.GetString("exactly.once.source.support") == "enabled";
+    /// <summary>Gets the converters for connectors that name none.</summary>
+    public IReadOnlyDictionary<ConverterRoles, ConverterChoice> Converters { get; }
 
-    public bool TracksTopics => Values.GetBoolean("topic.tracking.enable");
+    public string GroupId { get; }
 
-    public bool CreatesInternalTopics => Values.GetBoolean("internal.topics.automatic.creation.enable");
+    public bool HasClientId { get; }
 
-    public TimeSpan CommitInterval => Time("offset.flush.interval.ms");
+    public bool IsExactlyOnce { get; }
 
-    public TimeSpan StopTime => Time("task.shutdown.graceful.timeout.ms");
+    public bool TracksTopics { get; }
 
-    public NewTopic ConfigTopic => Topic("config.storage.", "configs", 1);
+    public bool AllowsTopicsReset { get; }
 
-    public NewTopic OffsetTopic => Topic("offset.storage.", "offsets", Values.GetInt("offset.storage.partitions"));
+    public bool CreatesSourceTopics { get; }
 
-    public NewTopic StatusTopic => Topic("status.storage.", "status", Values.GetInt("status.storage.partitions"));
+    public bool CreatesInternalTopics { get; }
+
+    public TimeSpan CommitInterval { get; }
+
+    public TimeSpan StopTime { get; }
+
+    public NewTopic ConfigTopic { get; }
+
+    public NewTopic OffsetTopic { get; }
+
+    public NewTopic StatusTopic { get; }
 
     /// <summary>Returns a value of a connector's configuration with its placeholders replaced.</summary>
     /// <exception cref="ConfigException">A placeholder cannot be resolved.</exception>
@@ -81,7 +108,7 @@ internal sealed class WorkerConfig
         if (!value.Contains("${", StringComparison.Ordinal))
             return value;
         Dictionary<string, string> sent = new() { [key] = value };
-        Resolve(complaints => ConfigProviders.ResolveSent(sent, Values.Originals, Sources, complaints));
+        Resolve(complaints => ConfigProviders.ResolveSent(sent, Resolved, Sources, complaints));
         return sent[key];
     }
 
@@ -99,13 +126,14 @@ internal sealed class WorkerConfig
     }
 
     // A sink names a file that does not exist yet. A link to a missing target has no known place.
-    private static string? Locate(string full) =>
-        Sources.RealPath(full)
-        ?? (
-            new FileInfo(full).LinkTarget is null && Path.GetDirectoryName(full) is { } folder && Locate(folder) is { } real
-                ? Path.Join(real, Path.GetFileName(full))
-                : null
-        );
+    private static string? Locate(string full)
+    {
+        if (Sources.RealPath(full) is { } existing)
+            return existing;
+        if (new FileInfo(full).LinkTarget is not null || Path.GetDirectoryName(full) is not { } folder)
+            return null;
+        return Locate(folder) is { } real ? Path.Join(real, Path.GetFileName(full)) : null;
+    }
 
     private static void Resolve(Action<Complaints> resolve)
     {
@@ -121,11 +149,11 @@ internal sealed class WorkerConfig
         }
     }
 
-    private AllowedPaths ReadAllowedPaths()
+    private static AllowedPaths ReadAllowedPaths(ConnectConfig values)
     {
         try
         {
-            return new AllowedPaths(Sources, Values.GetString("moldau.allowed.paths"), isRequired: true);
+            return new AllowedPaths(Sources, values.GetString("moldau.allowed.paths"), isRequired: true);
         }
         catch (UnresolvedException e)
         {
@@ -133,34 +161,38 @@ internal sealed class WorkerConfig
         }
     }
 
-    private ConsumerOptions ReadGroup(KafkaProperties properties) =>
-        Time("heartbeat.interval.ms") >= Time("session.timeout.ms")
-            ? throw new ConfigException("heartbeat.interval.ms", "must be less than session.timeout.ms")
-            : new ConsumerOptions
-            {
-                GroupId = GroupId,
-                Rack = properties["client.rack"],
-                AutoCommit = false,
-                AllowTopicCreation = false,
-                SessionTimeout = Time("session.timeout.ms"),
-                HeartbeatInterval = Time("heartbeat.interval.ms"),
-                PollIntervalMax = Time("rebalance.timeout.ms"),
-            };
+    private static TimeSpan ReadTime(ConnectConfig values, string key) => TimeSpan.FromMilliseconds(values.GetInt(key));
 
-    private TimeSpan Time(string key) => TimeSpan.FromMilliseconds(Values.GetInt(key));
-
-    private NewTopic Topic(string prefix, string suffix, int partitions)
+    private ConsumerOptions ReadGroup(ConnectConfig values, KafkaProperties properties)
     {
-        Dictionary<string, string> configs = Values.WithPrefix(prefix).ToDictionary();
+        TimeSpan session = ReadTime(values, "session.timeout.ms");
+        TimeSpan heartbeat = ReadTime(values, "heartbeat.interval.ms");
+        if (heartbeat >= session)
+            throw new ConfigException("heartbeat.interval.ms", "must be less than session.timeout.ms");
+        return new()
+        {
+            GroupId = GroupId,
+            Rack = properties["client.rack"],
+            AutoCommit = false,
+            AllowTopicCreation = false,
+            SessionTimeout = session,
+            HeartbeatInterval = heartbeat,
+            PollIntervalMax = ReadTime(values, "rebalance.timeout.ms"),
+        };
+    }
+
+    private NewTopic ReadTopic(ConnectConfig values, string prefix, string suffix, int partitions)
+    {
+        Dictionary<string, string> configs = values.WithPrefix(prefix).ToDictionary();
         foreach (string key in (string[])["topic", "partitions", "replication.factor", "file.filename"])
             configs.Remove(key);
         configs["cleanup.policy"] = "compact";
         // Every worker reads the active segment, which is never compacted.
         configs.TryAdd("segment.bytes", "16777216");
         return new NewTopic(
-            Values.GetStringOrNull(prefix + "topic") is { Length: > 0 } name ? name : $"{GroupId}-{suffix}",
+            values.GetStringOrNull(prefix + "topic") is { Length: > 0 } name ? name : $"{GroupId}-{suffix}",
             partitions,
-            Values.IsSet(prefix + "replication.factor") ? (short)Values.GetInt(prefix + "replication.factor") : (short)0
+            values.IsSet(prefix + "replication.factor") ? (short)values.GetInt(prefix + "replication.factor") : (short)0
         )
         {
             Configs = configs,

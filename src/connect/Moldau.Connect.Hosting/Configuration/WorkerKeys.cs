@@ -88,10 +88,8 @@ internal static class WorkerKeys
             .Define("topic.creation.enable", ConfigType.Boolean, "true", "Whether topic.creation.* of connectors has an effect.")
             .Define("topic.tracking.enable", ConfigType.Boolean, "true", "Whether the topics of each connector are recorded.")
             .Define("topic.tracking.allow.reset", ConfigType.Boolean, "true", "Whether requests may reset those topics.")
-            .Define("connector.client.config.override.policy", ConfigType.String, "All", "What connectors may override.", name =>
-                ClientSettings.FindPolicy((string)name) is null ? "must be All, None, Principal or Allowlist" : null
-            )
-            .Define("connector.client.config.override.allowlist", ConfigType.List, "", "The keys of the policy Allowlist.")
+            .Define(OverridePolicy.Key, ConfigType.String, "All", "What connectors may override.", OverridePolicy.Check)
+            .Define(OverridePolicy.AllowlistKey, ConfigType.List, "", "The keys of the policy Allowlist.")
             .Define("moldau.allowed.paths", ConfigType.String, "", "The files and directories that connectors may name.");
 
     private static void AddRest(ConfigDef keys) =>

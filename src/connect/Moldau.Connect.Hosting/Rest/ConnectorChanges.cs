@@ -117,7 +117,7 @@ internal sealed class ConnectorChanges(Herder herder, ConnectorViews views, Plug
     {
         if (!Worker.Config.TracksTopics)
             throw new PageException(403, "Topic tracking is disabled.");
-        if (!Worker.Config.Values.GetBoolean("topic.tracking.allow.reset"))
+        if (!Worker.Config.AllowsTopicsReset)
             throw new PageException(403, "Topic tracking reset is disabled.");
         IEnumerable<ActiveTopic> used = (await Worker.Statuses.ReadAsync(call.Cancellation)).Topics.Where(active =>
             active.Connector == name

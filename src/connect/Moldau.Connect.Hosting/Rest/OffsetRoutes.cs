@@ -188,11 +188,19 @@ internal sealed class OffsetRoutes(Herder herder, ConnectorViews views, Forwardi
             ?? (await CommittedAsync(client, group, cancellation)).ToDictionary(static each => each.Partition, static _ => (long?)null);
         bool isChecked = await connector.AlterOffsetsAsync(settings.PluginValues, context, offsets, cancellation);
         if (request is null)
-        {
             Check((await client.Admin.Groups.DeleteAsync(group, cancellation)).Error, "all partitions", group);
-            return isChecked;
-        }
+        else
+            await AlterGroupAsync(client, group, offsets, cancellation);
+        return isChecked;
+    }
 
+    private static async Task AlterGroupAsync(
+        KafkaClient client,
+        string group,
+        Dictionary<TopicPartition, long?> offsets,
+        CancellationToken cancellation
+    )
+    {
         CommittedOffset[] altered =
         [
             .. from each in offsets where each.Value is not null select new CommittedOffset(each.Key, each.Value!.Value),
@@ -200,25 +208,21 @@ internal sealed class OffsetRoutes(Herder herder, ConnectorViews views, Forwardi
         TopicPartition[] removed = [.. from each in offsets where each.Value is null select each.Key];
         try
         {
-            foreach (
-                CommittedOffset result in altered.Length == 0
-                    ? []
-                    : await client.Admin.Groups.AlterOffsetsAsync(group, altered, cancellation)
-            )
-                Check(result.Error, $"{result.Partition}", group);
-            foreach (
-                CommittedOffset result in removed.Length == 0
-                    ? []
-                    : await client.Admin.Groups.DeleteOffsetsAsync(group, removed, cancellation)
-            )
-                Check(result.Error, $"{result.Partition}", group);
+            if (altered.Length > 0)
+                CheckAll(await client.Admin.Groups.AlterOffsetsAsync(group, altered, cancellation));
+            if (removed.Length > 0)
+                CheckAll(await client.Admin.Groups.DeleteOffsetsAsync(group, removed, cancellation));
         }
         catch (KafkaException e) when (e.Code is ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup or ErrorCode.UnknownMemberId)
         {
             Check(e.Code, "the partitions", group);
         }
 
-        return isChecked;
+        void CheckAll(IEnumerable<CommittedOffset> results)
+        {
+            foreach (CommittedOffset result in results)
+                Check(result.Error, $"{result.Partition}", group);
+        }
     }
 
     private KafkaClient Connect(string name, ConnectorSettings settings) =>

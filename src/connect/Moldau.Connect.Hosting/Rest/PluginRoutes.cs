@@ -119,7 +119,7 @@ internal sealed class PluginRoutes(Worker worker)
 
     private async Task<IReadOnlyList<ConfigProblem>> AskConnectorAsync(ConnectorSettings settings, CancellationToken cancellation)
     {
-        JobContext context = new(worker, new JobId(settings.Values.GetString("name"))) { Secrets = settings.Secrets };
+        JobContext context = new(worker, new JobId(settings.Common.Name)) { Secrets = settings.Secrets };
         try
         {
             await using Connector connector = settings.CreateConnector();
@@ -127,7 +127,7 @@ internal sealed class PluginRoutes(Worker worker)
             return
             [
                 .. await connector.ValidateAsync(config, context, cancellation),
-                .. connector is SourceConnector source ? FindGuaranteeProblems(source, config, settings.Values) : [],
+                .. connector is SourceConnector source ? settings.Source.FindProblems(source, config) : [],
             ];
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
@@ -140,23 +140,5 @@ internal sealed class PluginRoutes(Worker worker)
                     : new("connector.class", context.Describe(e), e is RetriableException),
             ];
         }
-    }
-
-    private IEnumerable<ConfigProblem> FindGuaranteeProblems(SourceConnector source, ConnectConfig config, ConnectConfig values)
-    {
-        const string Support = "exactly.once.support",
-            Boundary = "transaction.boundary";
-        if (values.GetString(Support) == "required" && !worker.Config.IsExactlyOnce)
-            yield return new(Support, "this worker does not have exactly.once.source.support=enabled");
-        else if (values.GetString(Support) == "required" && source.SupportsExactlyOnce(config) != true)
-            yield return new(Support, "the connector does not promise exactly-once with this configuration");
-        if (values.GetString(Boundary) == "connector" && !source.DefinesTransactionBoundaries(config))
-            yield return new(Boundary, "the connector does not define transaction boundaries with this configuration");
-        else if (values.IsSet(Boundary) && !worker.Config.IsExactlyOnce)
-            yield return new(
-                Boundary,
-                "this key has no effect, because the worker does not have exactly.once.source.support=enabled.",
-                IsWarning: true
-            );
     }
 }

@@ -66,12 +66,15 @@ internal sealed class RestApi : IAsyncDisposable
     }
 
     // Configurations have passwords, so they need what a consumer of the config topic needs.
-    private static AclOperation Needs(HttpRequest request, string[] path) =>
-        request.Method is not ("GET" or "HEAD") ? AclOperation.Write
-        : path is ["connectors", _] or ["connectors", _, "config" or "tasks" or "offsets"]
-        || RestCall.Parameters(request, "expand").Contains("info")
-            ? AclOperation.Read
-        : AclOperation.Describe;
+    private static AclOperation Needs(HttpRequest request, string[] path)
+    {
+        if (request.Method is not ("GET" or "HEAD"))
+            return AclOperation.Write;
+        bool showsConfigs =
+            path is ["connectors", _] or ["connectors", _, "config" or "tasks" or "offsets"]
+            || RestCall.Parameters(request, "expand").Contains("info");
+        return showsConfigs ? AclOperation.Read : AclOperation.Describe;
+    }
 
     private async Task AnswerAsync(HttpRequest request, RequestBody body, HttpReply reply)
     {

@@ -49,9 +49,9 @@ internal sealed class ConnectorLoop(JobRunner job)
         await connector.StartAsync(config, job.Context, reconfigure.Set, job.Stopping);
         while (!job.Stopping.IsCancellationRequested)
         {
-            int max = settings.Values.GetInt("tasks.max");
+            int max = settings.Common.TasksMax;
             IReadOnlyList<Properties> tasks = connector.TaskConfigs(config, max);
-            if (tasks.Count > (settings.Values.GetBoolean("tasks.max.enforce") ? max : Limits.Tasks))
+            if (tasks.Count > (settings.Common.EnforcesTasksMax ? max : Limits.Tasks))
                 throw new ConnectException($"the connector wants {tasks.Count} tasks, but tasks.max is {max}");
             await WriteTasksAsync([.. tasks.Select(settings.Unresolve)]);
             await FenceAsync();

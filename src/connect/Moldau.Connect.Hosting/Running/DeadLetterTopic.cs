@@ -1,9 +1,7 @@
 using System.Globalization;
 using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
-using Moldau.Connect.Configuration;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
 using Moldau.Protocol;
@@ -14,28 +12,25 @@ namespace Moldau.Connect.Hosting.Running;
 /// <summary>Writes the records that a sink task skips to a topic, with their original bytes. Not thread-safe.</summary>
 internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
 {
-    private const string Prefix = "errors.deadletterqueue.";
     private const int RememberedMax = 100_000;
 
-    private readonly ConnectConfig values = job.Settings.Values;
-    private readonly string topic = job.Settings.Values.GetString(Prefix + "topic.name");
+    private readonly SinkSettings settings = job.Settings.Sink;
     private readonly List<(TopicPartition Partition, long Offset, Task Delivery)> unflushed = [];
     private KafkaClient? client;
     private Producer? producer;
 
+    private string Topic => settings.DeadLetters!.Name;
+
     /// <summary>Creates the topic, if the connector has one.</summary>
     public async Task StartAsync()
     {
-        if (topic.Length == 0)
+        if (settings.DeadLetters is not { } topic)
             return;
         ClientSettings clients = job.Settings.Clients;
-        short replicas = values.IsSet(Prefix + "topic.replication.factor")
-            ? (short)values.GetInt(Prefix + "topic.replication.factor")
-            : (short)0;
         await using (
             KafkaClient admin = job.Worker.Connect(clients.Client(ClientSettings.Admin, $"connector-dlq-adminclient-{job.Id.ToKey()}"))
         )
-            await TopicSetup.CreateAsync(admin.Admin, new NewTopic(topic, 1, replicas), job.Stopping);
+            await TopicSetup.CreateAsync(admin.Admin, topic, job.Stopping);
         client = job.Worker.Connect(clients.Client(ClientSettings.Producer, $"connector-dlq-producer-{job.Id.ToKey()}"));
         producer = new Producer(client, clients.ProducerOptions(new() { ThrowOnUnobservedFailures = false }));
     }
@@ -50,8 +45,8 @@ internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
         }
 
         job.Counters.DeadLetters++;
-        RecordHeader[] context = values.GetBoolean(Prefix + "context.headers.enable") ? Context(record, stage, fault) : [];
-        var letter = new ProducerRecord(topic, record.Key, record.Value)
+        RecordHeader[] context = settings.ExplainsDeadLetters ? Context(record, stage, fault) : [];
+        var letter = new ProducerRecord(Topic, record.Key, record.Value)
         {
             Timestamp = record.TimestampMs < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(record.TimestampMs),
             Headers = (RecordHeader[])[.. record.Headers.ToArray(), .. context],
@@ -104,7 +99,7 @@ internal sealed class DeadLetterTopic(JobRunner job) : IAsyncDisposable
 
     private ConnectException Refused(TopicPartition partition, long offset, KafkaException refusal) =>
         new(
-            $"the record at offset {offset} of {partition} cannot be written to the dead letter topic '{topic}': {refusal.Message}. "
+            $"the record at offset {offset} of {partition} cannot be written to the dead letter topic '{Topic}': {refusal.Message}. "
                 + "If it is too large, raise producer.override.max.request.size and that topic's max.message.bytes, and restart the task",
             refusal
         );

@@ -1,5 +1,5 @@
 using Moldau.Client;
-using Moldau.Connect.Configuration;
+using Moldau.Connect.Hosting.Configuration;
 using Moldau.Runtime;
 
 namespace Moldau.Connect.Hosting.Running;
@@ -12,11 +12,11 @@ internal readonly record struct Stage(string Name, string? ClassName);
 /// <summary>Decides by <c>errors.*</c> what a bad record does to a task (KIP-298).</summary>
 internal sealed class ErrorPolicy(JobRunner job)
 {
-    private readonly ConnectConfig values = job.Settings.Values;
+    private readonly CommonSettings settings = job.Settings.Common;
     private readonly WarningLimiter skips = new(job.Worker.Time, TimeSpan.FromMinutes(1));
 
     /// <summary>Gets whether bad records are skipped.</summary>
-    public bool IsTolerant { get; } = job.Settings.Values.GetString("errors.tolerance") == "all";
+    public bool IsTolerant => settings.ToleratesErrors;
 
     /// <summary>Returns whether an exception of a converter or transformation blames the record, and not a system or the configuration.</summary>
     public static bool BlamesRecord(Exception failure) =>
@@ -47,11 +47,11 @@ internal sealed class ErrorPolicy(JobRunner job)
     {
         CountError();
         job.Counters.Skipped++;
-        if (values.GetBoolean("errors.log.enable"))
+        if (settings.LogsErrors)
         {
             job.Counters.Logged++;
             job.Context.RecordFailed(
-                values.GetBoolean("errors.log.include.messages") ? record : "a record",
+                settings.LogsPositions ? record : "a record",
                 stage.Name,
                 stage.ClassName,
                 job.Context.Describe(fault)

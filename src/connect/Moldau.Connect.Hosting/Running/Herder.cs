@@ -112,14 +112,17 @@ internal sealed class Herder
             || now.Restarts.Any(request => request.Value > runner.Revision && request.Key.Covers(runner.Id, runner.Status.State));
     }
 
-    private Member Describe() =>
-        new(Worker.Id, Worker.Url, reported = [.. runners.Keys.Union(assignment?.Own.Jobs ?? [])])
+    private Member Describe()
+    {
+        reported = [.. runners.Keys.Union(assignment?.Own.Jobs ?? [])];
+        return new(Worker.Id, Worker.Url, reported)
         {
             Classes =
             [
                 .. Worker.Plugins.All.Where(static each => PluginKind.Connector.HasFlag(each.Kind)).Select(static each => each.ClassName),
             ],
         };
+    }
 
     private void Take(Assignment next)
     {
@@ -188,6 +191,16 @@ internal sealed class Herder
             }
         }
 
+        ReplaceRunners(wanted, config);
+        if (!hasAskedForRebalance && FindRebalanceReason(config) is { } reason)
+        {
+            hasAskedForRebalance = true;
+            member.RequestRebalance(reason);
+        }
+    }
+
+    private void ReplaceRunners(HashSet<JobId> wanted, ConfigState config)
+    {
         JobId[] ended =
         [
             .. runners.Values.Where(static runner => runner.Stopped is { IsCompleted: true }).Select(static runner => runner.Id),
@@ -204,11 +217,6 @@ internal sealed class Herder
         Array.ForEach(added, static runner => runner.Start());
         if (ended.Length + added.Length > 0)
             Statuses.Wake();
-        if (!hasAskedForRebalance && FindRebalanceReason(config) is { } reason)
-        {
-            hasAskedForRebalance = true;
-            member.RequestRebalance(reason);
-        }
     }
 
     private bool MayStart(JobId job, ConfigState config) =>

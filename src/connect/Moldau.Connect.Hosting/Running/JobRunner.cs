@@ -202,7 +202,7 @@ internal sealed class JobRunner
                 Context.ConfigWarning(problem.ToString());
         }
 
-        longestPause = TimeSpan.FromMilliseconds(resolved.Values.GetInt("errors.retry.delay.max.ms"));
+        longestPause = resolved.Common.RetryDelayMax;
         return resolved;
     }
 

@@ -48,7 +48,9 @@ internal sealed class LogLevels : ILoggerFactory
             if (loggers.TryGetValue(categoryName, out Filter? known))
                 return known;
             string parent = loggers.Keys.Where(name => Covers(name, categoryName)).MaxBy(static name => name == Root ? 0 : name.Length)!;
-            return loggers[categoryName] = new Filter(target.CreateLogger(categoryName)) { Setting = loggers[parent].Setting };
+            Filter created = new(target.CreateLogger(categoryName)) { Setting = loggers[parent].Setting };
+            loggers[categoryName] = created;
+            return created;
         }
     }
 

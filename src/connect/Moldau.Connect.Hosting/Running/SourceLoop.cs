@@ -2,7 +2,6 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
 using Moldau.Client.Producing;
-using Moldau.Connect.Configuration;
 using Moldau.Connect.Data;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
@@ -25,7 +24,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     private readonly ErrorPolicy errors;
     private readonly SourceTopics topics;
     private readonly SourceWriter writer;
-    private readonly Boundary boundary;
+    private readonly TransactionBoundary boundary;
     private readonly TimeSpan interval;
     private readonly Dictionary<object, Position> positions = new(ValueComparer.Instance);
     private Position? lastPosition;
@@ -35,31 +34,18 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     private SourceLoop(JobRunner job, SourceOffsets offsets, RecordCodec codec)
     {
-        const string Interval = "transaction.boundary.interval.ms";
         this.job = job;
         this.offsets = offsets;
         this.codec = codec;
         errors = new ErrorPolicy(job);
         topics = new SourceTopics(job);
-        ConnectConfig values = job.Settings.Values;
-        boundary = job.Worker.Config.IsExactlyOnce
-            ? Enum.Parse<Boundary>(values.GetString("transaction.boundary"), ignoreCase: true)
-            : Boundary.None;
-        interval =
-            boundary == Boundary.Interval && values.IsSet(Interval)
-                ? TimeSpan.FromMilliseconds(values.GetInt(Interval))
-                : job.Worker.Config.CommitInterval;
-        TimeSpan openTime = boundary == Boundary.Interval ? interval : TimeSpan.Zero;
-        writer = boundary == Boundary.None ? new AtLeastOnceWriter(job, offsets, errors) : new ExactlyOnceWriter(job, offsets, openTime);
-    }
-
-    // What ends a transaction. Without transactions, offsets are committed at an interval too.
-    private enum Boundary
-    {
-        None,
-        Interval,
-        Poll,
-        Connector,
+        boundary = job.Settings.Source.Boundary;
+        interval = job.Settings.Source.CommitInterval;
+        TimeSpan openTime = boundary == TransactionBoundary.Interval ? interval : TimeSpan.Zero;
+        writer =
+            boundary == TransactionBoundary.None
+                ? new AtLeastOnceWriter(job, offsets, errors)
+                : new ExactlyOnceWriter(job, offsets, openTime);
     }
 
     public string ConnectorName => job.Context.ConnectorName;
@@ -73,7 +59,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     // Until the tasks have been written for a new configuration, they still run with the earlier one.
     public long? ConfigRevision => job.Entry.TasksRevision > job.Entry.Revision ? job.Entry.Revision : null;
 
-    private bool CommitsByTime => boundary is Boundary.None or Boundary.Interval;
+    private bool CommitsByTime => boundary is TransactionBoundary.None or TransactionBoundary.Interval;
 
     /// <summary>Runs an instance until the job is stopped.</summary>
     public static async Task RunAsync(JobRunner job)
@@ -128,7 +114,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         {
             await LoopAsync();
         }
-        catch (Exception) when (boundary == Boundary.None)
+        catch (Exception) when (boundary == TransactionBoundary.None)
         {
             // Records before the failure need not be repeated. A transaction may lack a part of a poll, and is aborted.
             await CommitAsync().Quietly();
@@ -208,7 +194,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
         codec.BeginBatch();
         lastPosition = null;
         long written = job.Counters.Written;
-        bool hasSubstitutes = boundary != Boundary.Connector && records.Any(static record => record.Substitute is not null);
+        bool hasSubstitutes = boundary != TransactionBoundary.Connector && records.Any(static record => record.Substitute is not null);
         if (hasSubstitutes)
             await SendWithSubstitutesAsync(records);
         for (int i = 0; i < records.Count; i++)
@@ -218,11 +204,11 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
                 await SendAsync(record);
             if (record.SourceOffset is { } offset)
                 PositionOf(record.SourcePartition).Offset = offset;
-            if (boundary == Boundary.Connector && record.TransactionEnd != TransactionEnd.None)
+            if (boundary == TransactionBoundary.Connector && record.TransactionEnd != TransactionEnd.None)
                 await (record.TransactionEnd == TransactionEnd.Commit ? CommitAsync() : AbortAsync());
         }
 
-        if (boundary == Boundary.Poll || (CommitsByTime && job.Snapshots.AwaitCommit))
+        if (boundary == TransactionBoundary.Poll || (CommitsByTime && job.Snapshots.AwaitCommit))
             await CommitAsync();
         job.Snapshots.Confirm();
         if (job.Counters.Written > written)
@@ -232,7 +218,7 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
     private async Task SendWithSubstitutesAsync(IReadOnlyList<SourceRecord> records)
     {
         // The records of earlier polls must not be aborted, nor their failures be taken for refusals.
-        await (boundary == Boundary.None ? job.WatchAsync(writer.CheckAsync(), KafkaWait) : CommitAsync());
+        await (boundary == TransactionBoundary.None ? job.WatchAsync(writer.CheckAsync(), KafkaWait) : CommitAsync());
         var substitution = new Substitution(writer, SendAsync, () => job.WatchAsync(writer.FlushAsync(), KafkaWait));
         await substitution.SendAsync([.. records.Where(static record => !record.IsOffsetOnly)]);
     }

@@ -24,7 +24,7 @@ internal sealed class SourceOffsets : IAsyncDisposable
         this.worker = worker;
         this.connector = connector;
         ClientOptions options = settings.Clients.Client(ClientSettings.Producer, $"connector-offsets-{connector}");
-        string topic = settings.Values.GetStringOrNull("offsets.storage.topic") is { Length: > 0 } name ? name : worker.Offsets.Name;
+        string topic = settings.Source.OffsetTopic;
         // A transaction covers one cluster.
         bool isElsewhere = worker.Config.IsExactlyOnce && !options.BootstrapServers.SequenceEqual(worker.Config.Client.BootstrapServers);
         if (topic == worker.Offsets.Name && !isElsewhere)

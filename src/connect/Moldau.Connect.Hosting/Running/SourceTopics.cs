@@ -1,9 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Connect.Configuration;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Hosting.Storage;
-using Moldau.Connect.Java;
 using Moldau.Protocol;
 
 namespace Moldau.Connect.Hosting.Running;
@@ -13,37 +11,13 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
 {
     private const int KnownMax = 100_000;
 
-    private readonly ConnectConfig values = job.Settings.Values;
+    private readonly TopicGroups? creation = job.Settings.Source.Creation;
     private readonly HashSet<string> existing = [],
         recent = [];
-    private readonly bool createsTopics =
-        job.Worker.Config.Values.GetBoolean("topic.creation.enable")
-        && job.Settings.Values.WithPrefix(ConnectorKeys.Creation).Keys.Any(static key => key != "enable");
     private KafkaClient? admin;
 
     private KafkaClient Client =>
         admin ??= job.Worker.Connect(job.Settings.Clients.Client(ClientSettings.Admin, $"connector-adminclient-{job.Id.ToKey()}"));
-
-    /// <summary>Returns how a topic is created: by the first group that includes it, or by the default group.</summary>
-    public static NewTopic Define(ConnectConfig values, string topic)
-    {
-        const string Default = ConnectorKeys.Creation + "default.";
-        string group = values
-            .GetList(ConnectorKeys.Creation + "groups")
-            .Select(static alias => $"{ConnectorKeys.Creation}{alias}.")
-            .FirstOrDefault(prefix => Matches(prefix + "include") && !Matches(prefix + "exclude"), Default);
-        return new NewTopic(topic, Number("partitions"), (short)Number("replication.factor"))
-        {
-            Configs = values
-                .WithPrefix(group)
-                .Where(static pair => pair.Key is not ("include" or "exclude" or "partitions" or "replication.factor"))
-                .ToDictionary(),
-        };
-
-        bool Matches(string key) => values.GetList(key).Any(pattern => new JavaRegex(pattern).Matches(topic));
-
-        int Number(string key) => Array.Find([group + key, Default + key], values.IsSet) is { } set ? values.GetInt(set) : -1;
-    }
 
     /// <summary>Returns whether a topic needs no <see cref="PrepareAsync"/>.</summary>
     public bool IsPrepared(string topic) => recent.Contains(topic);
@@ -51,8 +25,8 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
     /// <summary>Creates a topic if it is missing, and records its use.</summary>
     public async Task PrepareAsync(string topic)
     {
-        if (!existing.Contains(topic) && createsTopics)
-            await TopicSetup.CreateAsync(Client.Admin, Define(values, topic), job.Stopping);
+        if (!existing.Contains(topic) && creation is not null)
+            await TopicSetup.CreateAsync(Client.Admin, creation.Define(topic), job.Stopping);
         if (existing.Count >= KnownMax)
             existing.Clear();
         existing.Add(topic);
@@ -70,7 +44,7 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
         }
         catch (KafkaException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
         {
-            policy = createsTopics ? Define(values, topic).Configs?.GetValueOrDefault("cleanup.policy") : null;
+            policy = creation?.Define(topic).Configs?.GetValueOrDefault("cleanup.policy");
         }
 
         return policy?.Contains("compact", StringComparison.Ordinal) == true;
@@ -83,7 +57,7 @@ internal sealed class SourceTopics(JobRunner job) : IAsyncDisposable
         int count = (await topics.DescribeAsync([topic], cancellation))[0].Partitions.Count;
         if (count > 0)
             return count;
-        NewTopic planned = createsTopics ? Define(values, topic) : new(topic, -1, -1);
+        NewTopic planned = creation?.Define(topic) ?? new(topic, -1, -1);
         return Math.Max(1, (await topics.CreateAsync([planned], validateOnly: true, cancellation))[0].Partitions);
     }
 

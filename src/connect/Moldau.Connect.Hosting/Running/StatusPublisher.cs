@@ -129,22 +129,35 @@ internal sealed class StatusPublisher(Herder herder)
                 records.Add(log.Status(runner.Id, status, assignment.Generation));
         }
 
-        foreach (
-            (JobId job, JobStatus was) in stored.Jobs.Where(each =>
-                !runners.ContainsKey(each.Key) && !IsOfOtherMember(each.Key, each.Value)
-            )
-        )
+        foreach ((JobId job, JobStatus was) in stored.Jobs)
         {
+            if (runners.ContainsKey(job) || IsOfOtherMember(job, was))
+                continue;
             if (!config.Jobs.Contains(job))
                 records.Add(log.Status(job, null, assignment.Generation));
-            else if (
-                was.WorkerId == Worker.Id
-                && was.State != JobState.Unassigned
-                && (isLast || assignment.OwnerOf(job) is null || assignment.Own.Jobs.Contains(job))
-            )
+            else if (IsToBeUnassigned(job, was, assignment, isLast))
                 records.Add(log.Status(job, new JobStatus(JobState.Unassigned, Worker.Id, Version: was.Version), assignment.Generation));
         }
 
+        AddTopicChanges(records, topics, stored, config);
+        if (areGaugesDue && !isTrial)
+            gaugesAt = Worker.Time.GetTimestamp();
+        return records;
+    }
+
+    private bool IsToBeUnassigned(JobId job, JobStatus was, Assignment assignment, bool isLast) =>
+        was.WorkerId == Worker.Id
+        && was.State != JobState.Unassigned
+        && (isLast || assignment.OwnerOf(job) is null || assignment.Own.Jobs.Contains(job));
+
+    private void AddTopicChanges(
+        List<ProducerRecord> records,
+        KeyValuePair<ActiveTopic, int>[] topics,
+        StatusState stored,
+        ConfigState config
+    )
+    {
+        StatusLog log = Worker.StatusRecords;
         records.AddRange(stored.Topics.Where(active => config.Find(active.Connector) is null).Select(log.Forget));
         foreach ((ActiveTopic active, int task) in topics)
         {
@@ -153,9 +166,5 @@ internal sealed class StatusPublisher(Herder herder)
             else
                 records.Add(log.Use(active, task, Worker.Time.GetUtcNow()));
         }
-
-        if (areGaugesDue && !isTrial)
-            gaugesAt = Worker.Time.GetTimestamp();
-        return records;
     }
 }

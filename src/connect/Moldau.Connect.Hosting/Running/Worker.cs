@@ -24,7 +24,7 @@ internal sealed class Worker : IAsyncDisposable
         Scheduler = scheduler;
         Loggers = loggers;
         Logger = loggers.CreateLogger("Moldau.Connect");
-        Client = Connect(config.Values.IsSet("client.id") ? config.Client : config.Client with { ClientId = $"connect-{Id}" });
+        Client = Connect(config.HasClientId ? config.Client : config.Client with { ClientId = $"connect-{Id}" });
         Producer = new Producer(Client, StateProducer);
         ConfigRecords = new ConfigLog(Client, config.ConfigTopic, Logger) { IsCreated = config.CreatesInternalTopics };
         StatusRecords = new StatusLog(Client, config.StatusTopic, Logger) { IsCreated = config.CreatesInternalTopics };

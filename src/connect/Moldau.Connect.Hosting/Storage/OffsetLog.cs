@@ -72,9 +72,8 @@ internal sealed class OffsetLog(KafkaClient client, NewTopic topic, ILogger logg
         {
             JsonNode? node = JsonNode.Parse(bytes);
             // Early workers wrote the converter's envelope.
-            return (node is JsonObject envelope ? envelope["payload"] : node) is JsonArray and [{ } name, var partition]
-                ? OffsetKey.Of(name.GetValue<string>(), partition)
-                : null;
+            JsonNode? key = node is JsonObject envelope ? envelope["payload"] : node;
+            return key is JsonArray and [{ } name, var partition] ? OffsetKey.Of(name.GetValue<string>(), partition) : null;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
