@@ -54,14 +54,7 @@ internal sealed class Signals(TableWatch watch, ILogger logger)
 
     /// <summary>Carries out a row of the table of signals, whose columns are the id, the type and the data.</summary>
     public Task RunRowAsync(object?[] cells, CancellationToken cancellation) =>
-        RunAsync(
-            () =>
-                cells is [var id, string type, var data]
-                    ? new(Invariant($"{id}"), type, data is string { Length: > 0 } json ? JsonNode.Parse(json) : null)
-                    : throw new JsonException("the table must have three columns: id, type and data"),
-            Invariant($"{cells.FirstOrDefault()}"),
-            cancellation
-        );
+        RunAsync(() => ReadRow(cells), Invariant($"{cells.FirstOrDefault()}"), cancellation);
 
     /// <summary>Carries out the value of a record in the topic of signals.</summary>
     /// <param name="place">Where the record is, for the log.</param>
@@ -74,6 +67,13 @@ internal sealed class Signals(TableWatch watch, ILogger logger)
             place,
             cancellation
         );
+
+    private static Message ReadRow(object?[] cells)
+    {
+        if (cells is not [var id, string type, var data])
+            throw new JsonException("the table must have three columns: id, type and data");
+        return new(Invariant($"{id}"), type, data is string { Length: > 0 } json ? JsonNode.Parse(json) : null);
+    }
 
     private static string? TextOf(JsonNode? node) => node?.ToString().Trim() is { Length: > 0 } text ? text : null;
 

@@ -165,9 +165,9 @@ internal sealed class ExtractNewRecordState
         {
             Field? parent = Parent is null ? null : envelope.Field(Parent);
             Field? nested = parent?.Schema.Field(Field);
-            return (nested ?? envelope.Field(Field)) is { } field
-                ? new(Name, field.Schema with { IsOptional = true, DefaultValue = null }, nested is null ? null : parent, field)
-                : null;
+            if ((nested ?? envelope.Field(Field)) is not { } field)
+                return null;
+            return new(Name, field.Schema with { IsOptional = true, DefaultValue = null }, nested is null ? null : parent, field);
         }
 
         private static Reference Parse(string entry, string prefix, string key)

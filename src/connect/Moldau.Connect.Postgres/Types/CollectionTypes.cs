@@ -96,7 +96,8 @@ internal static class CollectionTypes
                 unescaped?.AddRange(part);
                 return unescaped is null ? part : unescaped.ToArray();
             }
-            (unescaped ??= []).AddRange(part);
+            unescaped ??= [];
+            unescaped.AddRange(part);
             unescaped.Add(text[1]);
         }
     }

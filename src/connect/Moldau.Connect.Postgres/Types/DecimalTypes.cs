@@ -22,20 +22,15 @@ internal static class DecimalTypes
     {
         if (mode == DecimalMode.Double)
             return new(Schema.Float64, static text => TypeMap.Number<double>(text), 0.0);
+        if (modifier < 0 && mode == DecimalMode.String)
+            return new(Schema.String, static text => Special(text) ?? Parse(text).ToPlainString(), "0");
         if (modifier < 0)
-        {
-            return mode == DecimalMode.String
-                ? new(Schema.String, static text => Special(text) ?? Parse(text).ToPlainString(), "0")
-                : ColumnType.Of(VariableScale, static text => Special(text) is null ? WithoutTrailingZeros(text) : null, "0"u8);
-        }
+            return ColumnType.Of(VariableScale, static text => Special(text) is null ? WithoutTrailingZeros(text) : null, "0"u8);
         (int precision, int scale) = Unpack(modifier);
-        return mode == DecimalMode.String
-            ? ColumnType.Of(Schema.String, text => Special(text) ?? Parse(text).WithScale(scale).ToPlainString(), "0"u8)
-            : ColumnType.Of(
-                Schema.Decimal(scale).WithParameter("connect.decimal.precision", Invariant($"{precision}")),
-                text => Special(text) is null ? Parse(text).WithScale(scale) : null,
-                "0"u8
-            );
+        if (mode == DecimalMode.String)
+            return ColumnType.Of(Schema.String, text => Special(text) ?? Parse(text).WithScale(scale).ToPlainString(), "0"u8);
+        Schema schema = Schema.Decimal(scale).WithParameter("connect.decimal.precision", Invariant($"{precision}"));
+        return ColumnType.Of(schema, text => Special(text) is null ? Parse(text).WithScale(scale) : null, "0"u8);
     }
 
     public static ColumnType Money(int serverScale, int scale, DecimalMode mode) =>

@@ -38,7 +38,12 @@ internal static class TimeTypes
         };
     }
 
-    private static int Infinity(ReadOnlySpan<byte> text) => text.EndsWith("infinity"u8) ? (text[0] == '-' ? -1 : 1) : 0;
+    private static int Infinity(ReadOnlySpan<byte> text)
+    {
+        if (!text.EndsWith("infinity"u8))
+            return 0;
+        return text[0] == '-' ? -1 : 1;
+    }
 
     private static int Days(ReadOnlySpan<byte> text) =>
         Infinity(text) switch

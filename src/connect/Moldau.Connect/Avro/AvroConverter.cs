@@ -196,7 +196,10 @@ internal sealed class AvroConverter : Converter
             AvroSchema avro = (schema!.Schema as ParsedAvroSchema)?.Schema
                 ?? throw new FormatException($"the schema {schema.Id} of the data is {schema.Schema.Type}, not Avro");
             if (!read.TryGetValue(schema.Schema, out Tuple<AvroDecoder, Schema>? known))
-                read.Add(schema.Schema, known = new(new(avro), new AvroSchemaReader(options).Translate(avro)));
+            {
+                known = new(new(avro), new AvroSchemaReader(options).Translate(avro));
+                read.Add(schema.Schema, known);
+            }
             (AvroDecoder decoder, Schema translated) = known;
             return new(
                 translated,

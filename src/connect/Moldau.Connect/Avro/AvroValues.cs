@@ -152,5 +152,10 @@ internal sealed class AvroValues(AvroOptions options)
         ((AvroUnionSchema)union).Branches.Where(static branch => branch.Type != AvroType.Null);
 
     private static AvroSchema Required(AvroSchema avro) =>
-        avro is AvroUnionSchema { Branches: [var first, var second] } ? (first.Type == AvroType.Null ? second : first) : avro;
+        avro switch
+        {
+            AvroUnionSchema { Branches: [{ Type: AvroType.Null }, var second] } => second,
+            AvroUnionSchema { Branches: [var first, _] } => first,
+            _ => avro,
+        };
 }

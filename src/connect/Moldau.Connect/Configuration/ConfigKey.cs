@@ -72,12 +72,10 @@ public sealed record ConfigKey(string Name, ConfigType Type, string Documentatio
     {
         if (Support != KeySupport.Implemented)
         {
-            return
-                Support == KeySupport.Ignored
-                || string.IsNullOrWhiteSpace(text)
-                || text.Trim().Equals(Default, StringComparison.OrdinalIgnoreCase)
-                ? null
-                : throw Invalid($"{(Default is null ? "this key is not" : $"only '{Default}' is")} supported. {Documentation}");
+            bool isDefault = string.IsNullOrWhiteSpace(text) || text.Trim().Equals(Default, StringComparison.OrdinalIgnoreCase);
+            if (Support == KeySupport.Ignored || isDefault)
+                return null;
+            throw Invalid($"{(Default is null ? "this key is not" : $"only '{Default}' is")} supported. {Documentation}");
         }
         if (IsRequired && string.IsNullOrWhiteSpace(text))
             throw Invalid($"Missing required configuration \"{Name}\" which has no default value.");

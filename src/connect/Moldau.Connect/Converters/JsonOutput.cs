@@ -87,7 +87,7 @@ internal sealed class JsonOutput
     public void String(ReadOnlySpan<char> text)
     {
         Raw('"');
-        for (int next; (next = text.IndexOfAny(Escaped)) >= 0; text = text[(next + 1)..])
+        while (text.IndexOfAny(Escaped) is >= 0 and var next)
         {
             Raw(text[..next]);
             Raw(
@@ -103,6 +103,7 @@ internal sealed class JsonOutput
                     var other => string.Create(CultureInfo.InvariantCulture, $"\\u{(int)other:X4}"),
                 }
             );
+            text = text[(next + 1)..];
         }
         Raw(text);
         Raw('"');

@@ -155,7 +155,8 @@ internal sealed class JsonValueWriter(JsonOutput output, bool hasNumericDecimals
         output.Raw('{');
         foreach (Field field in content.Schema.FieldSpan)
         {
-            output.Raw((field.JsonName ??= EncodeName(field.Name)).AsSpan(field.Index == 0 ? 1 : 0));
+            field.JsonName ??= EncodeName(field.Name);
+            output.Raw(field.JsonName.AsSpan(field.Index == 0 ? 1 : 0));
             WriteValue(field.Schema, content.Values[field.Index], field);
         }
         output.Raw('}');

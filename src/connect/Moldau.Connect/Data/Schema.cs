@@ -161,13 +161,12 @@ public sealed record Schema
     public Schema Optional() => IsOptional ? this : this with { IsOptional = true };
 
     /// <summary>Returns this schema with one more parameter, or with a new value for one that it has.</summary>
-    public Schema WithParameter(string key, string value) =>
-        this with
-        {
-            Parameters = Parameter(key) is null
-                ? [.. Parameters, new(key, value)]
-                : [.. Parameters.Select(parameter => parameter.Key == key ? new(key, value) : parameter)],
-        };
+    public Schema WithParameter(string key, string value)
+    {
+        if (Parameter(key) is null)
+            return this with { Parameters = [.. Parameters, new(key, value)] };
+        return this with { Parameters = [.. Parameters.Select(parameter => parameter.Key == key ? new(key, value) : parameter)] };
+    }
 
     /// <summary>Returns the value of a parameter, or null.</summary>
     public string? Parameter(string key)

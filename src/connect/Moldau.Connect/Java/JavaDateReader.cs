@@ -74,7 +74,7 @@ internal ref struct JavaDateReader
         // With a week's year, Java ignores month and day: "YYYY-MM-dd" gives the first day of the first week.
         if (weekYear is not null || week is not null)
             days = JavaCalendar.FirstWeekOf(weekYear ?? year) + (7 * ((week ?? 1) - 1)) + (weekday ?? 0);
-        long hours = hourOfHalfDay is { } half ? half + (isAfternoon ? 12 : 0) : hour;
+        long hours = (hourOfHalfDay + (isAfternoon ? 12 : 0)) ?? hour;
         return new((days * Instant.MsPerDay) + (((((hours * 60) + minute - offsetMinutes) * 60) + second) * 1000) + ms);
     }
 
@@ -91,8 +91,10 @@ internal ref struct JavaDateReader
             'G' => TakeName(["AD", "BC"], []),
             _ => ReadZone(part) ? 0 : -1,
         };
-        month = part.Letter is 'M' or 'L' ? index + 1 : month;
-        weekday = part.Letter == 'E' ? index : weekday;
+        if (part.Letter is 'M' or 'L')
+            month = index + 1;
+        if (part.Letter == 'E')
+            weekday = index;
         isAfternoon |= part.Letter == 'a' && index == 1;
         isBeforeChrist |= part.Letter == 'G' && index == 1;
         return index >= 0;
@@ -107,25 +109,65 @@ internal ref struct JavaDateReader
         long value = isNegative ? -digits : digits;
         if (part is { Letter: 'y' or 'Y', Count: <= 2 } && before - rest.Length == 2 && !isNegative)
             value = FirstYearOfTwoDigits + JavaCalendar.Divide(value - FirstYearOfTwoDigits, 100).Remainder;
-        _ = part.Letter switch
-        {
-            'y' => year = value,
-            'Y' => weekYear = value,
-            'M' or 'L' => month = value,
-            'd' => day = value,
-            'D' => dayOfYear = value,
-            'w' => week = value,
-            'u' => weekday = value % 7,
-            'H' => hour = value,
-            'k' => hour = value == 24 ? 0 : value,
-            'K' => hourOfHalfDay = value,
-            'h' => hourOfHalfDay = value == 12 ? 0 : value,
-            'm' => minute = value,
-            's' => second = value,
-            'S' => ms = value,
-            _ => value,
-        };
+        SetDate(part.Letter, value);
+        SetTime(part.Letter, value);
         return true;
+    }
+
+    private void SetDate(char letter, long value)
+    {
+        switch (letter)
+        {
+            case 'y':
+                year = value;
+                break;
+            case 'Y':
+                weekYear = value;
+                break;
+            case 'M' or 'L':
+                month = value;
+                break;
+            case 'd':
+                day = value;
+                break;
+            case 'D':
+                dayOfYear = value;
+                break;
+            case 'w':
+                week = value;
+                break;
+            case 'u':
+                weekday = value % 7;
+                break;
+        }
+    }
+
+    private void SetTime(char letter, long value)
+    {
+        switch (letter)
+        {
+            case 'H':
+                hour = value;
+                break;
+            case 'k':
+                hour = value == 24 ? 0 : value;
+                break;
+            case 'K':
+                hourOfHalfDay = value;
+                break;
+            case 'h':
+                hourOfHalfDay = value == 12 ? 0 : value;
+                break;
+            case 'm':
+                minute = value;
+                break;
+            case 's':
+                second = value;
+                break;
+            case 'S':
+                ms = value;
+                break;
+        }
     }
 
     // X: Z, +01, +0100 or +01:00 by its count. z and Z: +0100, GMT+01:00 or a name.
@@ -143,15 +185,14 @@ internal ref struct JavaDateReader
 
     private bool ReadOffset(int hourDigitsMin, bool hasMinutes, bool hasColon)
     {
-        int sign =
-            Take("+") ? 1
-            : Take("-") ? -1
-            : 0;
-        if (sign == 0 || TakeDigits(hourDigitsMin, 2) is not (<= 23 and var hours) || (hasColon && !Take(":")))
+        bool isEast = Take("+");
+        if (!isEast && !Take("-"))
+            return false;
+        if (TakeDigits(hourDigitsMin, 2) is not (<= 23 and var hours) || (hasColon && !Take(":")))
             return false;
         if ((hasMinutes ? TakeDigits(2, 2) : 0) is not (<= 59 and var minutes))
             return false;
-        offsetMinutes = sign * ((hours * 60) + minutes);
+        offsetMinutes = (isEast ? 1 : -1) * ((hours * 60) + minutes);
         return true;
     }
 

@@ -135,9 +135,9 @@ public sealed class JavaRegex
         if (scanner.Peek() is not ('*' or '+' or '?' or '{'))
             return atom;
         string counted = atom + (scanner.TryTake("{") ? $"{{{scanner.TakeUntil('}')}}}" : (char)scanner.Take());
-        return scanner.TryTake("+") ? $"(?>{counted})"
-            : scanner.TryTake("?") ? counted + "?"
-            : counted;
+        if (scanner.TryTake("+"))
+            return $"(?>{counted})";
+        return scanner.TryTake("?") ? counted + "?" : counted;
     }
 
     private string ReadAtom()
@@ -175,17 +175,21 @@ public sealed class JavaRegex
     private string ReadGroup()
     {
         string outside = scanner.Flags;
-        string? opening =
-            !scanner.TryTake("?") ? Capture(null)
-            : Array.Find(["=", "!", "<=", "<!", ">"], scanner.TryTake) is { } kind ? "(?" + kind
-            : scanner.TryTake("<") ? Capture(scanner.TakeUntil('>'))
-            : ReadFlags();
-        if (opening is null)
+        if (ReadOpening() is not { } opening)
             return "";
         string content = ReadSequence();
         scanner.Flags = outside;
         _ = scanner.Take();
         return $"{opening}{content})";
+    }
+
+    private string? ReadOpening()
+    {
+        if (!scanner.TryTake("?"))
+            return Capture(null);
+        if (Array.Find(["=", "!", "<=", "<!", ">"], scanner.TryTake) is { } kind)
+            return "(?" + kind;
+        return scanner.TryTake("<") ? Capture(scanner.TakeUntil('>')) : ReadFlags();
     }
 
     private string Capture(string? name)

@@ -114,7 +114,11 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     public void RequestCommit() => isCommitRequested = true;
 
     /// <inheritdoc/>
-    public void Seek(TopicPartition partition, long offset) => seeks[partition] = positions[partition] = offset;
+    public void Seek(TopicPartition partition, long offset)
+    {
+        seeks[partition] = offset;
+        positions[partition] = offset;
+    }
 
     ValueTask ISinkTaskContext.FlushDeadLettersAsync(CancellationToken cancellation) => default;
 

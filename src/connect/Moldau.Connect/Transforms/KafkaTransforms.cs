@@ -47,7 +47,11 @@ internal static class KafkaTransforms
             .AddPredicate(
                 Package + "predicates.HasHeaderKey",
                 new ConfigDef().Require("name", ConfigType.String, "The key of the header."),
-                static config => record => record.Headers.Any(header => header.Key == config.GetString("name"))
+                static config =>
+                {
+                    string name = config.GetString("name");
+                    return record => record.Headers.Any(header => header.Key == name);
+                }
             )
             .AddPredicate(
                 Package + "predicates.TopicNameMatches",
