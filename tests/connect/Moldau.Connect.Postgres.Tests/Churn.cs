@@ -131,7 +131,7 @@ internal sealed class Churn(Capture capture, int seed)
         string other = PlainTable();
         int number = random.Next(3);
         string partition = $"p{Text(number)}";
-        return random.Next(19) switch
+        return random.Next(20) switch
         {
             0 or 1 => [Create(table)],
             2 => [$"DROP TABLE {table}"],
@@ -146,8 +146,16 @@ internal sealed class Churn(Capture capture, int seed)
             11 or 12 => [$"GRANT SELECT ON ALL TABLES IN SCHEMA public TO {Role}"],
             13 => [$"ALTER PUBLICATION dbz_publication DROP TABLE {table}", Change(table)],
             14 => [$"ALTER TABLE {table} SET UNLOGGED", Change(table), $"ALTER TABLE {table} SET LOGGED"],
-            16 => [$"ALTER TABLE {table} ADD IF NOT EXISTS note text"],
             15 => [$"ALTER TABLE {table} ALTER n TYPE bigint USING n + 1000"],
+            16 => [$"ALTER TABLE {table} ADD IF NOT EXISTS note text"],
+            17 =>
+            [
+                $"TRUNCATE {table}",
+                $"INSERT INTO {table} VALUES (1), (2)",
+                $"ALTER TABLE {table} SET UNLOGGED",
+                $"DELETE FROM {table}",
+                $"ALTER TABLE {table} SET LOGGED",
+            ],
             _ => [$"VACUUM FULL {AnyTable()}"],
         };
     }

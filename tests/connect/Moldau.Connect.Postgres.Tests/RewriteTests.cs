@@ -6,6 +6,9 @@ namespace Moldau.Connect.Postgres.Tests;
 public sealed class RewriteTests(Servers servers)
 {
     private const string Unlogged = "ALTER TABLE t SET UNLOGGED|DELETE FROM t WHERE id = 1|ALTER TABLE t SET LOGGED";
+    private const string Emptied = "ALTER TABLE t SET UNLOGGED|DELETE FROM t|ALTER TABLE t SET LOGGED";
+    private const string EmptiedAtOnce = "ALTER TABLE t SET UNLOGGED; DELETE FROM t; ALTER TABLE t SET LOGGED";
+    private const string Keyless = "ALTER TABLE t REPLICA IDENTITY FULL, DROP CONSTRAINT t_pkey; ";
     private const string Rows = "INSERT INTO t VALUES (1), (2)";
 
     [Theory]
@@ -17,6 +20,13 @@ public sealed class RewriteTests(Servers servers)
     [InlineData("text", "TRUNCATE t; ALTER TABLE t SET UNLOGGED; " + Rows + "; ALTER TABLE t SET LOGGED")]
     [InlineData("int", "TRUNCATE t; ALTER TABLE t SET UNLOGGED; " + Rows + "; ALTER TABLE t SET LOGGED")]
     [InlineData("int", "ALTER TABLE t SET UNLOGGED|TRUNCATE t|ALTER TABLE t SET LOGGED")]
+    [InlineData("int", "TRUNCATE t|" + Rows + "|" + Emptied)]
+    [InlineData("text", "TRUNCATE t|" + Rows + "|" + Emptied + "|INSERT INTO t VALUES (3)")]
+    [InlineData("int", "TRUNCATE t|" + Rows + "|" + Unlogged + "|UPDATE t SET n = 1")]
+    [InlineData("int", "TRUNCATE t; " + Rows + "; " + EmptiedAtOnce)]
+    [InlineData("int", "TRUNCATE t; " + Rows + "; " + EmptiedAtOnce + "; INSERT INTO t VALUES (3)")]
+    [InlineData("int", "BEGIN; SAVEPOINT s; TRUNCATE t; " + Rows + "; " + EmptiedAtOnce + "; COMMIT")]
+    [InlineData("int", "TRUNCATE t|" + Rows + "|" + Emptied + "|REINDEX TABLE t")]
     public async Task A_time_as_an_unlogged_table_is_a_gap_whatever_else_has_rewritten_it(string type, string transactions)
     {
         await using Capture capture = await servers.NewAsync(TableWith(type) + Rows);
@@ -37,6 +47,9 @@ public sealed class RewriteTests(Servers servers)
     [InlineData(Rows + "|" + Unlogged, "c1 c2 r2", "Incomplete")]
     [InlineData("ALTER TABLE t ALTER n TYPE bigint; " + Rows, "c1 c2", "Streaming")]
     [InlineData("ALTER TABLE t SET UNLOGGED|" + Rows + "|ALTER TABLE t SET LOGGED", "r1 r2", "Streaming")]
+    [InlineData(Rows + "|" + Emptied, "c1 c2", "Incomplete")]
+    [InlineData(Rows + "; " + EmptiedAtOnce + "; INSERT INTO t VALUES (3)", "c1 c2 c3 r3", "Incomplete")]
+    [InlineData("ALTER TABLE t ALTER n TYPE bigint|" + Rows + "|UPDATE t SET n = 1 WHERE id = 1", "c1 c2 u1", "Streaming")]
     public async Task A_table_that_is_rewritten_before_its_first_survey_is_checked(string transactions, string expected, string state)
     {
         await using Capture capture = await servers.NewAsync("SELECT 1");
@@ -57,6 +70,10 @@ public sealed class RewriteTests(Servers servers)
     [InlineData("int", Rows, "TRUNCATE t; INSERT INTO t VALUES (3)", "t c3")]
     [InlineData("int", Rows, "BEGIN; SAVEPOINT s; TRUNCATE t; INSERT INTO t VALUES (3); COMMIT", "t c3")]
     [InlineData("int", Rows, Unlogged + "|TRUNCATE t|INSERT INTO t VALUES (3)", "t c3")]
+    [InlineData("int", Rows, "BEGIN; SAVEPOINT s; TRUNCATE t; INSERT INTO t VALUES (3); COMMIT|DELETE FROM t", "t c3 d3 -3")]
+    [InlineData("int", Keyless + Rows, "TRUNCATE t; INSERT INTO t VALUES (3)|INSERT INTO t VALUES (4)", "t c c")]
+    [InlineData("int", Keyless + Rows, "TRUNCATE t|INSERT INTO t VALUES (3)|UPDATE t SET n = 1", "t c u")]
+    [InlineData("int", Keyless + Rows, "BEGIN; SAVEPOINT s; TRUNCATE t; COMMIT", "t")]
     public async Task Maintenance_of_a_table_that_could_be_unlogged_is_no_gap(
         string type,
         string rows,
@@ -110,6 +127,25 @@ public sealed class RewriteTests(Servers servers)
 
         Assert.Equal("t c1 c2", await capture.SettleBriefAsync());
         Assert.Contains("public.t was truncated", capture.CauseOf("public.root"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rows_that_were_lost_while_a_partition_was_unlogged_are_named_also_after_a_crash()
+    {
+        await using Capture capture = await servers.NewAsync(
+            TableWith("int") + PartitionOfRoot("TABLE root"),
+            "table.include.list=public.root"
+        );
+        await capture.StartAsync();
+        await capture.SettleAsync();
+
+        await capture.SqlAsync(["TRUNCATE root", "INSERT INTO t VALUES (1)", .. Emptied.Split('|')]);
+        await capture.PollAsync(2);
+        await capture.CommitAsync();
+        await capture.StartAsync();
+        await capture.SettleAsync();
+
+        Assert.Contains("may have been unlogged", capture.CauseOf("public.root"), StringComparison.Ordinal);
     }
 
     private static string TableWith(string type) => $"CREATE TABLE t (id int PRIMARY KEY, n {type});";

@@ -111,7 +111,11 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     {
         start = lsn;
         lastCommit = lsn;
-        Position = new(wal, lsn) { TimeUs = timeUs, Tables = states.Stored };
+        Position = new(wal, lsn)
+        {
+            TimeUs = timeUs,
+            Tables = states.Stored,
+        };
     }
 
     private void Message(ref MessageReader message)
@@ -156,6 +160,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             int ordinal = CountRow(lsn);
             if (table.Target is not { } target)
                 continue;
+            table.IsTruncated = true;
             parts.Watch.NoteTruncation(target, table.Relation.Oid, xid);
             if (settings.Skips(Operations.Truncate) || !done.Add(target.FullName))
                 continue;
@@ -220,9 +225,8 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     )
     {
         await PrepareAsync(table, cancellation);
-        if (described != 0 && described != table.Relation.Oid && table.Target is { } root)
-            await parts.Watch.NotePartitionAsync(root, described, commitLsn, cancellation);
-        described = 0;
+        if (described != 0 || table.IsTruncated)
+            await NoteFirstChangeAsync(table, lsn, cancellation);
         if (table.Layout is null)
             return;
         table.Parse(bytes.Span);
@@ -239,6 +243,18 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         if (kind == 'I' && settings.Signals.IsSignalTable(table.Layout.FullName) && !IsDone(lsn, ordinal))
             await parts.Signals.RunRowAsync(table.Cells, cancellation);
         AddChange(kind, table, lsn, ordinal);
+    }
+
+    private async Task NoteFirstChangeAsync(StreamedTable table, long lsn, CancellationToken cancellation)
+    {
+        long store = described == 0 ? table.Relation.Oid : described;
+        described = 0;
+        table.IsTruncated = false;
+        if (table.Target is not { } target)
+            return;
+        if (store != table.Relation.Oid)
+            await parts.Watch.NotePartitionAsync(target, store, commitLsn, cancellation);
+        parts.Watch.NoteFirstChange(target, store, new(xid, lsn));
     }
 
     private void AddChange(char kind, StreamedTable table, long lsn, int ordinal)

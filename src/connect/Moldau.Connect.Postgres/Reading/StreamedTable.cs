@@ -25,6 +25,9 @@ internal sealed class StreamedTable(Relation relation)
     /// <summary>Gets or sets the cells that the post-processor reads again if a change lacks their values.</summary>
     public int[] ReselectedCells { get; set; } = [];
 
+    /// <summary>Gets or sets whether the stream has truncated the table, and has had no change of it since.</summary>
+    public bool IsTruncated { get; set; }
+
     public object?[] Cells { get; } = new object?[relation.Columns.Count];
 
     public object?[] OldCells { get; } = new object?[relation.Columns.Count];

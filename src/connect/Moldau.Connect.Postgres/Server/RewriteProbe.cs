@@ -21,6 +21,10 @@ internal enum OldestRow
     Unknown,
 }
 
+/// <summary>Represents what the first rows of a table tell.</summary>
+/// <param name="HasWitness">Whether one of them was written by the transaction that was asked for.</param>
+internal sealed record RowSample(OldestRow Oldest, bool HasWitness);
+
 /// <summary>Reads what the catalog and the rows tell about the new file of a table.</summary>
 internal sealed class RewriteProbe
 {
@@ -28,6 +32,9 @@ internal sealed class RewriteProbe
 
     // A query of a root that is partitioned by hash cannot skip the other partitions, and the stream waits meanwhile.
     private const string LimitTime = "SET LOCAL statement_timeout = '2s'";
+
+    // The rows that came with a file are at its beginning.
+    private const string FromBeginning = "SET LOCAL synchronize_seqscans = off";
 
     private readonly Database database;
     private readonly Table store;
@@ -42,6 +49,7 @@ internal sealed class RewriteProbe
         FileXid = Database.Number(row[0]);
         fileCommand = Database.Number(row[1]);
         ChangedColumns = row[2]?.Split('\x01') ?? [];
+        IsFromTruncation = row[3] == "t";
     }
 
     /// <summary>Gets the transaction that has made the file, or a later one.</summary>
@@ -49,6 +57,9 @@ internal sealed class RewriteProbe
 
     /// <summary>Gets the columns that were added or altered since the survey that saw the old file.</summary>
     public string[] ChangedColumns { get; }
+
+    /// <summary>Gets whether the file is certain to be that of a <c>TRUNCATE</c>.</summary>
+    public bool IsFromTruncation { get; }
 
     /// <summary>Reads the catalog. Returns null if the table has another name or file by now.</summary>
     /// <param name="surveyed">The moment of the last survey that saw the old file.</param>
@@ -58,7 +69,8 @@ internal sealed class RewriteProbe
         string query = Invariant(
             $"""
             SELECT xmin, cmin, (SELECT string_agg(attname, chr(1)) FROM pg_attribute
-              WHERE attrelid = {store.Oid} AND attnum > 0 AND NOT attisdropped AND {surveyed.IsLaterRow()})
+              WHERE attrelid = {store.Oid} AND attnum > 0 AND NOT attisdropped AND {surveyed.IsLaterRow()}),
+              {HasAdjacentFile(store)}
             FROM pg_class WHERE (oid = {store.Oid} OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = {store.Oid}))
               AND EXISTS (SELECT FROM pg_class WHERE oid = {store.Oid} AND relfilenode = {store.File}
                 AND relnamespace = {store.SchemaOid} AND relname = {Database.Literal(store.Name)})
@@ -69,23 +81,36 @@ internal sealed class RewriteProbe
     }
 
     /// <summary>Reads the first rows. Returns null if the table is locked, or has changed again.</summary>
-    public async Task<OldestRow?> SampleAsync(CancellationToken cancellation)
+    /// <param name="witnessXid">The transaction of which to look for a row, or 0.</param>
+    public async Task<RowSample?> SampleAsync(uint witnessXid, CancellationToken cancellation)
     {
         try
         {
-            await database.ExecuteAsync($"{Database.BeginReading}; {Database.LimitLockWait}; {LimitTime}", cancellation);
-            OldestRow? oldest = await ReadRowsAsync(cancellation);
+            await database.ExecuteAsync($"{Database.BeginReading}; {Database.LimitLockWait}; {LimitTime}; {FromBeginning}", cancellation);
+            RowSample? sample = await ReadRowsAsync(witnessXid, cancellation);
             await database.ExecuteAsync("ROLLBACK", cancellation);
-            return oldest;
+            return sample;
         }
         catch (PostgresException failure) when (Database.ConcernsStatement(failure))
         {
             await database.ExecuteAsync("ROLLBACK", cancellation);
-            return failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable ? null : OldestRow.Unknown;
+            bool mayPass = failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable;
+            return mayPass ? null : new(OldestRow.Unknown, HasWitness: false);
         }
     }
 
-    private async Task<OldestRow?> ReadRowsAsync(CancellationToken cancellation)
+    // Files get their numbers from the counter of OIDs. TRUNCATE gives the next one to the TOAST table or to an index, whereas a rewrite
+    // uses up two for the types of a transient table. SET TABLESPACE uses up none.
+    private static string HasAdjacentFile(Table store) =>
+        Invariant(
+            $"""
+            EXISTS (SELECT FROM pg_class WHERE relfilenode::bigint - {store.File} IN (1, 2)
+              AND (oid = {store.Toast} OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = {store.Oid})))
+            AND NOT EXISTS (SELECT FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global'))
+            """
+        );
+
+    private async Task<RowSample?> ReadRowsAsync(uint witnessXid, CancellationToken cancellation)
     {
         // A grant on a root does not let a role name its partitions.
         Table named = store.Lineage.FirstOrDefault(static level => level is { MaySelect: true, HasRowSecurity: false }, store);
@@ -97,10 +122,12 @@ internal sealed class RewriteProbe
               WHEN xmin = '{FileXid}' AND cmin::text::bigint <= {fileCommand} THEN {(int)OldestRow.WithFile}
               WHEN age(xmin) BETWEEN 0 AND age('{FileXid}'::xid) THEN {(int)OldestRow.AfterFile}
               WHEN {surveyed.IsLaterRow()} THEN {(int)OldestRow.WithFile}
-              ELSE {(int)OldestRow.Surveyed} END), {(int)OldestRow.None})
+              ELSE {(int)OldestRow.Surveyed} END), {(int)OldestRow.None}), bool_or(xmin = '{witnessXid}')
             FROM (SELECT xmin, cmin FROM {from} WHERE tableoid = {store.Oid} AND {bounds} LIMIT {SampleRows}) sample
             """
         );
-        return await database.QueryAsync(query, cancellation) is [["t", var oldest]] ? (OldestRow)Database.Number(oldest) : null;
+        if (await database.QueryAsync(query, cancellation) is not [["t", var oldest, var hasWitness]])
+            return null;
+        return new((OldestRow)Database.Number(oldest), hasWitness == "t");
     }
 }

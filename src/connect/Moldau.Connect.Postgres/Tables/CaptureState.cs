@@ -22,7 +22,18 @@ internal sealed record StoreRecord(long Oid, long File, string[] Memberships)
 
     /// <summary>Gets the transaction of the stream's last truncation since the file was recorded, or 0.</summary>
     public long TruncatedXid { get; init; }
+
+    /// <summary>Gets the stream's first change since that truncation, or since the creation of a new store; null if it has had none.</summary>
+    public FirstChange? Refill { get; init; }
+
+    /// <summary>Gets whether the stream has had all changes since a moment at which the store was empty, unless it was unlogged.</summary>
+    [JsonIgnore]
+    public bool WasEmptied => IsNew || TruncatedXid != 0;
 }
+
+/// <summary>Represents the first change of a store that was empty.</summary>
+/// <param name="IsSplit">Whether its transaction has altered the store and then changed it again, so that it may have used two files.</param>
+internal sealed record FirstChange(uint Xid, long Lsn, bool IsSplit = false);
 
 /// <summary>Represents the columns of a table that has masked or excluded ones, as they were while none of those was missing.</summary>
 /// <param name="Known">The names of all columns.</param>

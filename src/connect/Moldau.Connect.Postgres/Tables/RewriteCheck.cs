@@ -41,9 +41,9 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
         Risks risks = RisksIn(probe);
         if (risks != Risks.None)
         {
-            if (await probe.SampleAsync(cancellation) is not { } oldest)
+            if (await probe.SampleAsync(was.Refill?.Xid ?? 0, cancellation) is not { } sample)
                 return;
-            Record(Remaining(risks, oldest));
+            Record(Remaining(risks, probe, sample));
         }
         StoreRecord explained = new(store.Oid, store.File, was.Memberships) { Toast = store.Toast };
         states.UpdateStores(file.Table, each => each.Oid == store.Oid ? explained : each);
@@ -55,7 +55,7 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
         // The stream has had the truncation of a root, but not that of a single partition.
         if (!IsTruncationSent && !settings.Skips(Operations.Truncate) && probe.FileXid != was.TruncatedXid)
             risks |= Risks.Truncated;
-        if (was.Toast != 0 && was.Toast == store.Toast)
+        if (probe.IsFromTruncation || (was.Toast != 0 && was.Toast == store.Toast))
             return risks;
         if (!WasListed)
             risks |= Risks.Unlogged;
@@ -66,16 +66,30 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
         return risks;
     }
 
-    private Risks Remaining(Risks risks, OldestRow oldest)
+    private Risks Remaining(Risks risks, RewriteProbe probe, RowSample sample)
     {
-        bool wasEmptied = was.IsNew || was.TruncatedXid != 0 || (!IsTruncationSent && settings.Skips(Operations.Truncate));
-        return oldest switch
+        bool mayBeSkippedTruncation = !IsTruncationSent && settings.Skips(Operations.Truncate);
+        bool isEmptyFileRight = mayBeSkippedTruncation || WasEmptyAtFile(probe, sample);
+        return sample.Oldest switch
         {
             OldestRow.Surveyed => Risks.None,
             OldestRow.None when !table.HasRecords => Risks.None,
-            OldestRow.None or OldestRow.AfterFile when wasEmptied => risks & Risks.Truncated,
+            OldestRow.None or OldestRow.AfterFile when isEmptyFileRight => risks & Risks.Truncated,
             _ => risks,
         };
+    }
+
+    // Rows that the stream has sent before the file was made may have been deleted while the store was unlogged.
+    private bool WasEmptyAtFile(RewriteProbe probe, RowSample sample)
+    {
+        if (!was.WasEmptied)
+            return false;
+        if (was.Refill is not { } first)
+            return true;
+        // A subtransaction has a higher id than its parent, so a change with a higher id still belongs to a later transaction.
+        bool isFileOfEmptying = probe.FileXid == was.TruncatedXid || probe.FileXid == store.CreatedXid;
+        bool isRefillLater = unchecked((int)(first.Xid - (uint)probe.FileXid)) > 0;
+        return (isFileOfEmptying && isRefillLater) || (sample.HasWitness && !first.IsSplit);
     }
 
     private void Record(Risks risks)

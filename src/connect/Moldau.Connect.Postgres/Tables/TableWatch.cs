@@ -137,10 +137,24 @@ internal sealed class TableWatch
     public void NoteTruncation(Target target, long oid, uint xid)
     {
         HashSet<long> truncated = [oid, .. Survey.Find(oid)?.Stores.Select(static store => store.Oid) ?? []];
-        States.UpdateStores(target.FullName, store => truncated.Contains(store.Oid) ? store with { TruncatedXid = xid } : store);
+        States.UpdateStores(target.FullName, store =>
+            truncated.Contains(store.Oid) ? store with { TruncatedXid = xid, Refill = null } : store
+        );
         newFiles.RemoveAll(file => truncated.Contains(file.Store.Oid));
         // The next survey reads the new files, after which a further rewrite shows.
         surveyedAt = null;
+    }
+
+    /// <summary>Records the first change of a store since the stream has described or truncated it.</summary>
+    public void NoteFirstChange(Target target, long oid, FirstChange change)
+    {
+        if (States.Find(target.FullName)?.Stores?.FirstOrDefault(store => store.Oid == oid) is not { WasEmptied: true } emptied)
+            return;
+        FirstChange first = emptied.Refill ?? change;
+        // The stream describes a table again after each statement that has altered it.
+        if (change.Xid == first.Xid && change.Lsn > first.Lsn)
+            first = first with { IsSplit = true };
+        States.UpdateStores(target.FullName, store => store.Oid == oid ? store with { Refill = first } : store);
     }
 
     /// <summary>Records that a change which is sent as a root's is one of a partition, which may have come and gone between two surveys.</summary>
