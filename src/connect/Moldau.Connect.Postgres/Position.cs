@@ -1,10 +1,16 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Identifies the write-ahead log (WAL) to which an LSN refers.</summary>
 internal sealed record WalIdentity(string SystemId, long Timeline);
+
+/// <summary>Represents the last transaction that a stream has sent. It tells a WAL from that of a copy which has gone its own way.</summary>
+/// <param name="Lsn">The end of its commit. The stream has sent no later transaction.</param>
+/// <param name="TimeUs">The time of its commit, or 0 if the stream has begun at that LSN and has sent none.</param>
+internal sealed record LastCommit(long Lsn, long TimeUs);
 
 /// <summary>Represents how far an unfinished snapshot has come.</summary>
 /// <param name="Xids">The transactions that the first attempt saw, as <c>txid_current_snapshot</c> writes them. Later ones are in the
@@ -44,6 +50,9 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
 
     public long TimeUs { get; init; }
 
+    /// <summary>Gets the last transaction before <see cref="Start"/>, or null if that is not known.</summary>
+    public LastCommit? LastCommit { get; init; }
+
     /// <summary>Gets whether this is the beginning of a slot or the end of a snapshot, which no captured transaction precedes.</summary>
     public bool IsInitial { get; init; }
 
@@ -77,7 +86,8 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
         long lsn = Number("lsn") ?? Number("lsn_commit") ?? throw new ConnectException("The offset needs the number 'lsn'.");
         WalIdentity? wal = Text("system_id") is { } id ? new(id, Number("timeline") ?? 1) : null;
         StoredState? tables = Text("tables") is { } text ? StoredState.Parse(text) : null;
-        Position position = new(wal, Number("lsn_commit") ?? Number("lsn_proc") ?? lsn) { Tables = tables };
+        long start = Number("lsn_commit") ?? Number("lsn_proc") ?? lsn;
+        Position position = new(wal, start) { Tables = tables, LastCommit = ParseLastCommit(Text("last_commit"), start) };
         bool isSnapshot = (IsTrue("snapshot") || Text("snapshot") == "INITIAL") && tables is not { State.IsSnapshotPending: true };
         if (isSnapshot && !IsTrue("last_snapshot_record") && !IsTrue("snapshot_completed"))
         {
@@ -122,6 +132,16 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
 
     public override string ToString() => string.Join(", ", Entries().Select(static entry => Invariant($"{entry.Key}={entry.Value}")));
 
+    // The text is START:LSN:TIME. It does not hold for another start, to which a user has moved the offset.
+    private static LastCommit? ParseLastCommit(string? text, long start)
+    {
+        long[] numbers =
+        [
+            .. (text ?? "").Split(':').Select(static part => long.TryParse(part, CultureInfo.InvariantCulture, out long n) ? n : -1),
+        ];
+        return numbers is [var before, >= 0 and var lsn, >= 0 and var timeUs] && before == start ? new(lsn, timeUs) : null;
+    }
+
     private Dictionary<string, object?> Entries()
     {
         Dictionary<string, object?> entries = new()
@@ -148,6 +168,8 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
             entries["system_id"] = Wal.SystemId;
             entries["timeline"] = Wal.Timeline;
         }
+        if (LastCommit is not null)
+            entries["last_commit"] = Invariant($"{Start}:{LastCommit.Lsn}:{LastCommit.TimeUs}");
         if (Tables is not null)
             entries["tables"] = Tables.Text;
         return entries;

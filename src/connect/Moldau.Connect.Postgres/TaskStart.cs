@@ -20,10 +20,10 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         // The slot comes first: an earlier instance stores an offset before it confirms it.
         await slot.InspectAsync(replication, cancellation);
         IReadOnlyDictionary<string, object?>? offset = await context.ReadOffsetAsync(settings.Partition, cancellation);
-        Position? stored = offset is null ? null : Position.Parse(offset);
+        Position? stored = offset is null ? null : ReadPosition(offset, settings);
         if (stored is null && await slot.FindSharingAsync(cancellation) is { } sharing)
             context.Logger.Caution(sharing.Key, sharing.Message);
-        string? gap = stored is null ? null : await slot.FindGapAsync(replication, stored, cancellation);
+        string? gap = stored is null ? null : await FindGapAsync(slot, replication, stored, cancellation);
         if (gap is not null)
             slot.AcceptOrRefuse(gap, stored!);
         Position? committed = gap is null ? stored : null;
@@ -68,6 +68,21 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
             ?? await SnapshotReader.BeginAsync(parts, origin, exported: null, cancellation);
         return new(parts, snapshot.Position, null, snapshot);
     }
+
+    // Another publication would have sent other transactions.
+    private static Position? ReadPosition(IReadOnlyDictionary<string, object?> offset, Settings settings)
+    {
+        if (Position.Parse(offset) is not { } position)
+            return null;
+        return position.Tables?.State.Publication?.Name == settings.Publication.Name ? position : position with { LastCommit = null };
+    }
+
+    private static async Task<string?> FindGapAsync(
+        Slot slot,
+        LogicalReplicationConnection replication,
+        Position stored,
+        CancellationToken cancellation
+    ) => await slot.FindGapAsync(replication, stored, cancellation) ?? await slot.FindResetAsync(stored, cancellation);
 
     // Without recorded tables, as after an upgrade, neither validation nor a guard may have checked the names of the hidden columns.
     private static async Task<Survey> SurveyAsync(TaskParts parts, Position? stored, CancellationToken cancellation)

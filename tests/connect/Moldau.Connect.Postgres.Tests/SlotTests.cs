@@ -348,6 +348,54 @@ public sealed class SlotTests(Servers servers)
         Assert.Equal("r1 r2", await capture.DrainBriefAsync());
     }
 
+    [Theory]
+    [Trait("category", "full")]
+    [InlineData("INSERT INTO items VALUES (2)", "INSERT INTO items VALUES (3)", "c3 r1 r3")]
+    [InlineData("INSERT INTO items VALUES (2)", "SELECT", "r1")]
+    [InlineData("SELECT pg_logical_emit_message(false, 'other', repeat('x', 100000))", "INSERT INTO items VALUES (3)", "c3 r1 r3")]
+    public async Task A_server_that_is_reset_to_a_copy_stops_the_task_although_its_WAL_has_passed_the_offset(
+        string lost,
+        string instead,
+        string expected
+    )
+    {
+        await using PostgresServer server = await Servers.StartOwnAsync();
+        await using Capture capture = await CreateAsync(server, "shop", Items + "; INSERT INTO items VALUES (1)");
+        await capture.StartAsync();
+        await capture.DrainAsync();
+        await capture.StopAsync();
+        await server.CopyFilesAsync();
+        await capture.StartAsync();
+        await capture.SqlAsync(lost);
+        await capture.DrainAsync();
+        await capture.StopAsync();
+        IReadOnlyDictionary<string, object?>? offset = capture.Offset;
+
+        await server.RestoreFilesAsync();
+        await capture.SqlAsync(instead, "SELECT pg_switch_wal()", "CHECKPOINT");
+
+        ConnectException refusal = await Assert.ThrowsAsync<ConnectException>(capture.StartAsync);
+        Assert.Contains("restored from a copy", refusal.Message, StringComparison.Ordinal);
+        await capture.With("offset.mismatch.strategy=trust_slot").StartFromAsync(offset);
+        Assert.Equal(expected, await capture.SettleBriefAsync());
+        Assert.Contains("--accept-gap", capture.CauseOf("public.items"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_offset_that_a_user_has_moved_past_a_change_is_not_taken_for_a_reset()
+    {
+        await using Capture capture = await servers.NewAsync(Items);
+        await capture.StartAsync();
+        await capture.DrainAsync();
+        await capture.StopAsync();
+        long past = Database.Lsn((await capture.SqlAsync("INSERT INTO items VALUES (1)", "SELECT pg_current_wal_lsn()"))!);
+        await capture.SqlAsync("INSERT INTO items VALUES (2)");
+
+        await capture.StartFromAsync(new Dictionary<string, object?>(capture.Offset!) { ["lsn"] = past, ["lsn_commit"] = past });
+
+        Assert.Equal("c2", await capture.DrainBriefAsync());
+    }
+
     private static string IsConfirmedPast(Capture capture, string lsn) =>
         $"SELECT confirmed_flush_lsn > '{lsn}' FROM pg_replication_slots WHERE slot_name = '{capture.Name}'";
 }

@@ -17,6 +17,8 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private string Data => Path.Combine(_folder, "data");
 
+    private string Copy => Path.Combine(_folder, "copy");
+
     /// <summary>Creates and starts a server. Skips the test if PostgreSQL is not installed.</summary>
     /// <param name="settings">Lines of <c>postgresql.conf</c>.</param>
     public static Task<PostgresServer> StartedAsync(params string[] settings) => StartedAsync(ForeignProgramFinder.Postgres, settings);
@@ -97,6 +99,23 @@ public sealed class PostgresServer : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(Data, "standby.signal"), "");
         await StartAsync();
         await PromoteAsync();
+    }
+
+    /// <summary>Restarts the server, and keeps a copy of its files for <see cref="RestoreFilesAsync"/>.</summary>
+    public async Task CopyFilesAsync()
+    {
+        await StopAsync();
+        (await ChildProcess.RunAsync("cp", ["-Rp", Data, Copy])).Succeeded();
+        await StartAsync();
+    }
+
+    /// <summary>Restarts the server with the copy of its files, as after the restore of a volume.</summary>
+    public async Task RestoreFilesAsync()
+    {
+        await StopAsync();
+        Directory.Delete(Data, recursive: true);
+        Directory.Move(Copy, Data);
+        await StartAsync();
     }
 
     public async ValueTask DisposeAsync()

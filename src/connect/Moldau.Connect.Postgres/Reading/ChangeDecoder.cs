@@ -16,6 +16,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     private Position? resumeAfter = from.Operation is null ? null : from;
     private long start = from.Start;
     private long? lastCommit = from.IsInitial ? null : from.Start;
+    private LastCommit lastSent = from.LastCommit ?? new(from.Start, 0);
     private long? gaugedAtUs;
 
     // The relation that the last message has described, or 0. Before the first change of a partition that is sent as its root, it is the
@@ -73,7 +74,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             return;
         start = lsn;
         // The position may still name the event of an unfinished transaction that is about to be sent again.
-        Position = Position with { Start = start, Wal = Position.Operation is null ? wal : Position.Wal };
+        Position = Position with { Start = start, LastCommit = lastSent, Wal = Position.Operation is null ? wal : Position.Wal };
         parts.Context.SetGauge("milliseconds_behind_source", 0);
     }
 
@@ -98,7 +99,8 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         message.Bytes(9); // Flags, and the LSN of the commit.
         Stamp time = transaction!.Time;
         transaction = null;
-        EndAt(message.Int64(), time.UnixUs);
+        lastSent = new(message.Int64(), time.UnixUs);
+        EndAt(lastSent.Lsn, time.UnixUs);
         tally?.End(batch, Position, time);
         if (gaugedAtUs is null || time.UnixUs - gaugedAtUs > 1_000_000)
         {
@@ -114,6 +116,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         Position = new(wal, lsn)
         {
             TimeUs = timeUs,
+            LastCommit = lastSent,
             Tables = states.Stored,
         };
     }
@@ -346,6 +349,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             Lsn = lsn,
             Ordinal = ordinal,
             TimeUs = transaction!.Time.UnixUs,
+            LastCommit = lastSent,
             EventCounts = tally?.Counts,
             Tables = states.Stored,
         };

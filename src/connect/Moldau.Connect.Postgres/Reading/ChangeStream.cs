@@ -42,16 +42,12 @@ internal sealed class ChangeStream : IAsyncDisposable
         // From version 18 on, PostgreSQL skips a change at which the publication did not exist, and only warns. The text is localized.
         NpgsqlInternals.ConnectionOf(connection).Notice += (_, sent) =>
             skipped ??= sent.Notice.Routine == "LoadPublications" ? sent.Notice : null;
-        string publication = Database.Identifier(settings.Publication.Name).Replace("'", "''", StringComparison.Ordinal);
-        Dictionary<string, string?> options = new() { ["proto_version"] = "1", ["publication_names"] = publication };
-        if (connection.PostgreSqlVersion.Major >= 14)
-            options["messages"] = "true";
         messages = connection
             .StartLogicalReplication(
                 new PgOutputReplicationSlot(Database.Identifier(settings.Slot.Name)),
                 closing.Token,
                 new NpgsqlLogSequenceNumber((ulong)from.Start),
-                options
+                OptionsOf(settings, connection.PostgreSqlVersion.Major)
             )
             .GetAsyncEnumerator();
     }
@@ -63,6 +59,16 @@ internal sealed class ChangeStream : IAsyncDisposable
     /// <summary>Gets an LSN before which all transactions have been decoded, or 0 within a transaction.</summary>
     /// <remarks>It may be that of a message which has not been decoded yet, so it orders snapshots but is never stored.</remarks>
     public long ReachedLsn => decoder.IsBetweenTransactions ? Math.Max(Position.Start, (long)(ulong)connection.LastReceivedLsn) : 0;
+
+    /// <summary>Returns the options for <c>pgoutput</c>, escaped for single quotes.</summary>
+    public static Dictionary<string, string?> OptionsOf(Settings settings, int majorVersion)
+    {
+        string publication = Database.Identifier(settings.Publication.Name).Replace("'", "''", StringComparison.Ordinal);
+        Dictionary<string, string?> options = new() { ["proto_version"] = "1", ["publication_names"] = publication };
+        if (majorVersion >= 14)
+            options["messages"] = "true";
+        return options;
+    }
 
     public static async Task<ChangeStream> OpenAsync(TaskParts parts, Position from, CancellationToken cancellation)
     {

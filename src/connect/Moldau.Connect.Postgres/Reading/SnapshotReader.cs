@@ -60,7 +60,7 @@ internal sealed class SnapshotReader : IAsyncDisposable
     {
         SnapshotReader reader = await OpenAsync(parts, exported, cancellation);
         parts.Watch.NoteSnapshot(reader.scans.Select(static scan => scan.Table).Distinct());
-        reader.StartAt(new(origin.Wal, origin.Start) { Snapshot = new(reader.xids, null) }, scan: 0, isResumed: false);
+        reader.StartAt(OriginOf(origin) with { Snapshot = new(reader.xids, null) }, scan: 0, isResumed: false);
         return reader;
     }
 
@@ -76,7 +76,7 @@ internal sealed class SnapshotReader : IAsyncDisposable
             await reader.DisposeAsync();
             return null;
         }
-        reader.StartAt(new(stored.Wal, stored.Start) { Snapshot = earlier, Row = stored.Row }, scan, isResumed: true);
+        reader.StartAt(OriginOf(stored) with { Snapshot = earlier, Row = stored.Row }, scan, isResumed: true);
         return reader;
     }
 
@@ -85,7 +85,7 @@ internal sealed class SnapshotReader : IAsyncDisposable
     {
         if (next == scans.Count)
         {
-            Position = new(latest.Wal, latest.Start) { TimeUs = provenance.Time.UnixUs, IsInitial = true };
+            Position = OriginOf(latest) with { TimeUs = provenance.Time.UnixUs, IsInitial = true };
             if (held is { } last)
                 Add(last with { Position = Position }, "last");
             parts.Context.Logger.SnapshotComplete(rows);
@@ -108,6 +108,8 @@ internal sealed class SnapshotReader : IAsyncDisposable
 
     // Closing the connection cancels an unfinished COPY. Disposing its stream would read it to the end.
     public ValueTask DisposeAsync() => database.DisposeAsync();
+
+    private static Position OriginOf(Position position) => new(position.Wal, position.Start) { LastCommit = position.LastCommit };
 
     private static async Task<SnapshotReader> OpenAsync(TaskParts parts, string? exported, CancellationToken cancellation)
     {
@@ -208,9 +210,8 @@ internal sealed class SnapshotReader : IAsyncDisposable
     private void Add(in HeldRow row, string? mark)
     {
         RecordBatch batch = parts.Batch;
-        Struct source = mark is null
-            ? middleSource ??= batch.Source(row.Layout, provenance, latest.Start, "true")
-            : batch.Source(row.Layout, provenance, latest.Start, mark);
+        middleSource ??= batch.Source(row.Layout, provenance, latest.Start, "true");
+        Struct source = mark is null ? middleSource : batch.Source(row.Layout, provenance, latest.Start, mark);
         Position = row.Position.Tables == States.Stored ? row.Position : row.Position with { Tables = States.Stored };
         batch.Records.Add(batch.Change(row.Layout, Position, row.Key, batch.Envelope(row.Layout, "r", null, row.Value, source)));
         rows++;
