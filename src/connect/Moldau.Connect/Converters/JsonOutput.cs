@@ -19,6 +19,10 @@ internal sealed class JsonOutput
         '\\',
     ]);
 
+    private static readonly SearchValues<char> PlainAscii = SearchValues.Create([
+        .. Enumerable.Range(0, 0x80).Select(static unit => (char)unit).Where(static unit => !Escaped.Contains(unit)),
+    ]);
+
     private byte[] buffer = new byte[256];
     private int length;
 
@@ -85,6 +89,20 @@ internal sealed class JsonOutput
     }
 
     public void String(ReadOnlySpan<char> text)
+    {
+        if (text.ContainsAnyExcept(PlainAscii))
+        {
+            EscapedString(text);
+            return;
+        }
+        Span<byte> room = Room(text.Length + 2);
+        Ascii.FromUtf16(text, room[1..], out int written);
+        room[0] = (byte)'"';
+        room[written + 1] = (byte)'"';
+        length += written + 2;
+    }
+
+    private void EscapedString(ReadOnlySpan<char> text)
     {
         Raw('"');
         while (text.IndexOfAny(Escaped) is >= 0 and var next)
