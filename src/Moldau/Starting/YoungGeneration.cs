@@ -22,7 +22,7 @@ internal static partial class YoungGeneration
     private const int NodeHeapParts = 64;
 
     // A poll of a task holds thousands of records as objects, some megabytes. Each collection copies the polls that are under way.
-    private const long WorkerBytes = 32 << 20;
+    private const long WorkerBytes = 16 << 20;
     private const int WorkerHeapParts = 16;
 
     /// <summary>Returns the size for a command line, given the name by which the program was called; null if the built-in size stays.</summary>

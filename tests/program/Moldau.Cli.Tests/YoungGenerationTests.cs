@@ -14,7 +14,7 @@ public sealed class YoungGenerationTests
         Assert.Equal((long?)mib << 20, YoungGeneration.BytesFor("moldau", ["start"], cores, (long)heapMib << 20));
 
     [Theory]
-    [InlineData(2, 65_536, 32)]
+    [InlineData(2, 65_536, 16)]
     [InlineData(32, 65_536, 64)]
     [InlineData(2, 192, 12)]
     [InlineData(2, 96, null)]
