@@ -16,6 +16,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     private Position? resumeAfter = from.Operation is null ? null : from;
     private long start = from.Start;
     private long? lastCommit = from.IsInitial ? null : from.Start;
+    private LastCommit lastSent = from.LastCommit ?? new(from.Start, 0);
     private long? gaugedAtUs;
 
     // The relation that the last message has described, or 0. Before the first change of a partition that is sent as its root, it is the
@@ -73,7 +74,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             return;
         start = lsn;
         // The position may still name the event of an unfinished transaction that is about to be sent again.
-        Position = Position with { Start = start, Wal = Position.Operation is null ? wal : Position.Wal };
+        Position = Position with { Start = start, LastCommit = lastSent, Wal = Position.Operation is null ? wal : Position.Wal };
         parts.Context.SetGauge("milliseconds_behind_source", 0);
     }
 
@@ -98,7 +99,8 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         message.Bytes(9); // Flags, and the LSN of the commit.
         Stamp time = transaction!.Time;
         transaction = null;
-        EndAt(message.Int64(), time.UnixUs);
+        lastSent = new(message.Int64(), time.UnixUs);
+        EndAt(lastSent.Lsn, time.UnixUs);
         tally?.End(batch, Position, time);
         if (gaugedAtUs is null || time.UnixUs - gaugedAtUs > 1_000_000)
         {
@@ -111,7 +113,12 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     {
         start = lsn;
         lastCommit = lsn;
-        Position = new(wal, lsn) { TimeUs = timeUs, Tables = states.Stored };
+        Position = new(wal, lsn)
+        {
+            TimeUs = timeUs,
+            LastCommit = lastSent,
+            Tables = states.Stored,
+        };
     }
 
     private void Message(ref MessageReader message)
@@ -156,6 +163,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             int ordinal = CountRow(lsn);
             if (table.Target is not { } target)
                 continue;
+            table.IsTruncated = true;
             parts.Watch.NoteTruncation(target, table.Relation.Oid, xid);
             if (settings.Skips(Operations.Truncate) || !done.Add(target.FullName))
                 continue;
@@ -220,9 +228,8 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     )
     {
         await PrepareAsync(table, cancellation);
-        if (described != 0 && described != table.Relation.Oid && table.Target is { } root)
-            await parts.Watch.NotePartitionAsync(root, described, commitLsn, cancellation);
-        described = 0;
+        if (described != 0 || table.IsTruncated)
+            await NoteFirstChangeAsync(table, lsn, cancellation);
         if (table.Layout is null)
             return;
         table.Parse(bytes.Span);
@@ -239,6 +246,18 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         if (kind == 'I' && settings.Signals.IsSignalTable(table.Layout.FullName) && !IsDone(lsn, ordinal))
             await parts.Signals.RunRowAsync(table.Cells, cancellation);
         AddChange(kind, table, lsn, ordinal);
+    }
+
+    private async Task NoteFirstChangeAsync(StreamedTable table, long lsn, CancellationToken cancellation)
+    {
+        long store = described == 0 ? table.Relation.Oid : described;
+        described = 0;
+        table.IsTruncated = false;
+        if (table.Target is not { } target)
+            return;
+        if (store != table.Relation.Oid)
+            await parts.Watch.NotePartitionAsync(target, store, commitLsn, cancellation);
+        parts.Watch.NoteFirstChange(target, store, new(xid, lsn));
     }
 
     private void AddChange(char kind, StreamedTable table, long lsn, int ordinal)
@@ -330,6 +349,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             Lsn = lsn,
             Ordinal = ordinal,
             TimeUs = transaction!.Time.UnixUs,
+            LastCommit = lastSent,
             EventCounts = tally?.Counts,
             Tables = states.Stored,
         };

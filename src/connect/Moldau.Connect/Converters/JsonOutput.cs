@@ -19,6 +19,10 @@ internal sealed class JsonOutput
         '\\',
     ]);
 
+    private static readonly SearchValues<char> PlainAscii = SearchValues.Create([
+        .. Enumerable.Range(0, 0x80).Select(static unit => (char)unit).Where(static unit => !Escaped.Contains(unit)),
+    ]);
+
     private byte[] buffer = new byte[256];
     private int length;
 
@@ -86,8 +90,22 @@ internal sealed class JsonOutput
 
     public void String(ReadOnlySpan<char> text)
     {
+        if (text.ContainsAnyExcept(PlainAscii))
+        {
+            EscapedString(text);
+            return;
+        }
+        Span<byte> room = Room(text.Length + 2);
+        Ascii.FromUtf16(text, room[1..], out int written);
+        room[0] = (byte)'"';
+        room[written + 1] = (byte)'"';
+        length += written + 2;
+    }
+
+    private void EscapedString(ReadOnlySpan<char> text)
+    {
         Raw('"');
-        for (int next; (next = text.IndexOfAny(Escaped)) >= 0; text = text[(next + 1)..])
+        while (text.IndexOfAny(Escaped) is >= 0 and var next)
         {
             Raw(text[..next]);
             Raw(
@@ -103,6 +121,7 @@ internal sealed class JsonOutput
                     var other => string.Create(CultureInfo.InvariantCulture, $"\\u{(int)other:X4}"),
                 }
             );
+            text = text[(next + 1)..];
         }
         Raw(text);
         Raw('"');
