@@ -40,7 +40,7 @@ try
             await TablesBench.RunAsync(TablesOptions.Parse(rest));
             return 0;
         case ["sinks", .. var rest]:
-            await SinksBench.RunAsync(TablesOptions.Parse(rest));
+            await SinksBench.RunAsync(SinksOptions.Parse(rest));
             return 0;
         case ["mirror", .. var rest]:
             await MirrorBench.RunAsync(MirrorOptions.Parse(rest));

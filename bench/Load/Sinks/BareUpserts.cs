@@ -84,7 +84,8 @@ internal sealed class BareUpserts(NpgsqlConnection connection)
     {
         Row[][] transactions = [.. topic.Orders().Select(static order => new Row(order, order.ItemsJson())).Chunk(TransactionRows)];
         GC.Collect();
-        (long began, TimeSpan used) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        long began = Stopwatch.GetTimestamp();
+        TimeSpan used = Environment.CpuUsage.TotalTime;
         foreach (Row[] rows in transactions)
             await write(rows);
         return new(topic.Records, Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - used).TotalSeconds, 0);

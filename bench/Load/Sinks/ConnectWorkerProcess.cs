@@ -13,20 +13,31 @@ internal sealed class ConnectWorkerProcess : IAsyncDisposable
     private readonly OrderNode node;
     private readonly Process worker;
 
-    public ConnectWorkerProcess(OrderNode node)
+    /// <param name="group">The name of the worker's cluster, with which the names of its topics and connectors begin.</param>
+    public ConnectWorkerProcess(OrderNode node, string executable, string group)
     {
+        this.node = node;
+        Group = group;
         http.BaseAddress = new($"http://127.0.0.1:{FreePorts.NextRange(1)}");
-        string[] settings = [$"bootstrap.servers={node.Bootstrap}", "group.id=connect", $"rest.port={http.BaseAddress.Port}"];
+        string[] settings =
+        [
+            $"bootstrap.servers={node.Bootstrap}",
+            $"group.id={group}",
+            $"rest.port={http.BaseAddress.Port}",
+            $"config.storage.topic={group}-configs",
+            $"offset.storage.topic={group}-offsets",
+            $"status.storage.topic={group}-status",
+        ];
         string[] arguments = ["connect", "--log-level", "warning", .. settings.SelectMany(static setting => new[] { "--set", setting })];
-        (this.node, worker) = (
-            node,
-            Process.Start(new ProcessStartInfo(node.Executable, arguments) { Environment = { ["AWS_EC2_METADATA_DISABLED"] = "true" } })!
-        );
+        worker = Process.Start(new ProcessStartInfo(executable, arguments) { Environment = { ["AWS_EC2_METADATA_DISABLED"] = "true" } })!;
     }
 
+    public string Group { get; }
+
     /// <summary>Measures from the creation of a connector until it has committed the offsets of all records.</summary>
-    public async Task<Ingest> IngestAsync(OrderTopic topic, string name, Dictionary<string, string> sink)
+    public async Task<Ingest> IngestAsync(OrderTopic topic, string run, Dictionary<string, string> sink)
     {
+        string name = $"{Group}-{run}";
         Dictionary<string, string> config = new(sink)
         {
             ["topics"] = topic.Name,
@@ -35,7 +46,8 @@ internal sealed class ConnectWorkerProcess : IAsyncDisposable
             ["value.converter.schema.registry.url"] = node.Registry,
         };
         await WaitUntilReadyAsync();
-        (long began, TimeSpan used) = (Stopwatch.GetTimestamp(), Machine.ProcessorTime(worker.Id));
+        long began = Stopwatch.GetTimestamp();
+        TimeSpan usedBefore = Machine.ProcessorTime(worker.Id);
         using HttpResponseMessage created = await http.PutAsJsonAsync($"connectors/{name}/config", config);
         if (!created.IsSuccessStatusCode)
             throw new InvalidOperationException($"the sink {name} is refused: {await created.Content.ReadAsStringAsync()}");
@@ -47,7 +59,8 @@ internal sealed class ConnectWorkerProcess : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(50));
         }
 
-        (TimeSpan time, used) = (Stopwatch.GetElapsedTime(began), Machine.ProcessorTime(worker.Id) - used);
+        TimeSpan time = Stopwatch.GetElapsedTime(began);
+        TimeSpan used = Machine.ProcessorTime(worker.Id) - usedBefore;
         (await http.DeleteAsync($"connectors/{name}")).EnsureSuccessStatusCode();
         return new Ingest(topic.Records, time.TotalSeconds, used.TotalSeconds, ProcessTree.PeakBytes(worker.Id));
     }

@@ -6,112 +6,141 @@ using Npgsql;
 namespace Moldau.Load.Sinks;
 
 /// <summary>Measures the Parquet sink beside the table worker, and the JDBC sink beside bare loops, in turns.</summary>
-internal sealed class SinksBench(TablesOptions options, OrderNode node, ConnectWorkerProcess connect)
+/// <param name="earlier">The worker of an earlier release, which is one more peer of both sinks; or null.</param>
+internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWorkerProcess connect, ConnectWorkerProcess? earlier)
 {
-    // A round before these lets each program compile its code.
-    private const int Rounds = 3;
-
     private readonly StringBuilder rows = new();
 
     private int Upserts => options.Records / 20;
 
-    public static async Task RunAsync(TablesOptions options)
+    public static async Task RunAsync(SinksOptions options)
     {
         await using OrderNode node = await OrderNode.StartAsync(options.Executable);
-        await using var connect = new ConnectWorkerProcess(node);
-        var bench = new SinksBench(options, node, connect);
-        await (
-            StoreServer.Absence(StoreServerKind.Minio) is { } absence ? Console.Out.WriteLineAsync(absence) : bench.MeasureParquetAsync()
-        );
-        await (
-            ForeignProgramFinder.Postgres.IsHere
-                ? bench.MeasureUpsertsAsync()
-                : Console.Out.WriteLineAsync(ForeignProgramFinder.Postgres.Absence)
-        );
+        await using ConnectWorkerProcess connect = new(node, node.Executable, "connect");
+        await using ConnectWorkerProcess? earlier = options.Earlier is null ? null : new(node, options.Earlier, "earlier");
+        SinksBench bench = new(options, node, connect, earlier);
+        if (options.Sinks.HasFlag(MeasuredSinks.Parquet))
+            await bench.MeasureParquetAsync();
+        if (options.Sinks.HasFlag(MeasuredSinks.Jdbc))
+            await bench.MeasureUpsertsAsync();
         if (options.Results is { } page)
             ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "sinks", bench.Report());
     }
 
-    private string Report() =>
-        $"""
+    private string Report()
+    {
+        string command = $"dotnet run -c Release --project bench/Load -- sinks --rounds {options.Rounds}";
+        return $"""
             ## Sinks
 
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
-            `dotnet run -c Release --project bench/Load -- sinks`: {options.Records
-                / 1_000_000} million orders into MinIO, and {Ingest.Figure(Upserts)} upserts into PostgreSQL. Each figure is the median of {Rounds} runs.
+            `{command}{(earlier is null ? "" : " --earlier PROGRAM")}`: {options.Records
+                / 1_000_000} million orders into MinIO, and {Ingest.Figure(Upserts)} upserts into PostgreSQL. Each figure is the median of {options.Rounds} runs.
 
             | | sink | peer | ratio |
             |---|---:|---:|---:|
             {rows}
             """;
+    }
 
     private async Task MeasureParquetAsync()
     {
+        if (StoreServer.Absence(StoreServerKind.Minio) is { } absence)
+        {
+            Console.WriteLine(absence);
+            return;
+        }
+
         await using StoreServer minio = await StoreServer.StartAsync(StoreServerKind.Minio, CancellationToken.None);
         await using var tables = new TableWorkerProcess(node, minio.UrlOf("lake"));
-        Ingest[][] runs = await InTurnsAsync(
-            new("avro", node.SchemaId, options.Records),
-            (topic, round) => connect.IngestAsync(topic, $"parquet{round}", ParquetSink(minio, $"sink{round}")),
-            (topic, round) => tables.IngestAsync(topic, $"table{round}", $"s3://moldau/lake/table{round}")
-        );
-        Compare("Parquet, beside the table worker", runs[0], runs[1]);
-        Row("… peak resident memory (MB)", runs[0][^1].PeakBytes / 1e6, runs[1][^1].PeakBytes / 1e6);
+        Writer[] writers =
+        [
+            .. SinksOf(
+                (worker, topic, round) => worker.IngestAsync(topic, $"parquet{round}", ParquetSink(minio, $"{worker.Group}{round}"))
+            ),
+            new("the table worker", (topic, round) => tables.IngestAsync(topic, $"table{round}", $"s3://moldau/lake/table{round}")),
+        ];
+        await InTurnsAsync(new("avro", node.SchemaId, options.Records), writers);
+        foreach (Writer peer in writers[1..])
+        {
+            Compare("Parquet", writers[0], peer);
+            Row("… peak resident memory (MB)", writers[0].Runs[^1].PeakBytes / 1e6, peer.Runs[^1].PeakBytes / 1e6);
+        }
     }
 
     private async Task MeasureUpsertsAsync()
     {
+        if (!ForeignProgramFinder.Postgres.IsHere)
+        {
+            Console.WriteLine(ForeignProgramFinder.Postgres.Absence);
+            return;
+        }
+
         await using PostgresServer postgres = await PostgresServer.StartedAsync();
         await using NpgsqlConnection connection = new(postgres.ConnectionTo("postgres"));
         await connection.OpenAsync();
-        (BareUpserts bare, Dictionary<string, string> digests) = (new(connection), []);
-        Ingest[][] runs = await InTurnsAsync(
-            new("upserts", node.SchemaId, Upserts) { Keys = Upserts / 2 },
-            (topic, round) => CheckedAsync(topic, () => connect.IngestAsync(topic, $"jdbc{round}", JdbcSink(postgres))),
-            (topic, _) => CheckedAsync(topic, () => bare.ByRowAsync(topic)),
-            (topic, _) => CheckedAsync(topic, () => bare.ByColumnAsync(topic))
-        );
-        Compare("JDBC, beside Npgsql with a statement for each row", runs[0], runs[1]);
-        Compare("JDBC, beside Npgsql with an array for each column", runs[0], runs[2]);
+        BareUpserts bare = new(connection);
+        Dictionary<string, string> digests = [];
+        Writer[] writers =
+        [
+            .. SinksOf((worker, topic, round) => CheckedAsync(topic, () => worker.IngestAsync(topic, $"jdbc{round}", JdbcSink(postgres)))),
+            new("Npgsql with a statement for each row", (topic, _) => CheckedAsync(topic, () => bare.ByRowAsync(topic))),
+            new("Npgsql with an array for each column", (topic, _) => CheckedAsync(topic, () => bare.ByColumnAsync(topic))),
+        ];
+        await InTurnsAsync(new("upserts", node.SchemaId, Upserts) { Keys = Upserts / 2 }, writers);
+        foreach (Writer peer in writers[1..])
+            Compare("JDBC", writers[0], peer);
 
         async Task<Ingest> CheckedAsync(OrderTopic topic, Func<Task<Ingest>> write)
         {
             await bare.ResetAsync();
-            (Ingest ingest, string digest) = (await write(), await bare.DigestAsync());
+            Ingest ingest = await write();
+            string digest = await bare.DigestAsync();
             return digests.TryAdd(topic.Name, digest) || digests[topic.Name] == digest
                 ? ingest
                 : throw new InvalidOperationException($"the writers leave different rows: {digests[topic.Name]} and {digest}");
         }
     }
 
-    // Returns the runs of each writer.
-    private async Task<Ingest[][]> InTurnsAsync(OrderTopic topic, params Func<OrderTopic, int, Task<Ingest>>[] writers)
+    private IEnumerable<Writer> SinksOf(Func<ConnectWorkerProcess, OrderTopic, int, Task<Ingest>> write)
+    {
+        yield return new("the sink", (topic, round) => write(connect, topic, round));
+        if (earlier is not null)
+            yield return new("the earlier release", (topic, round) => write(earlier, topic, round));
+    }
+
+    private async Task InTurnsAsync(OrderTopic topic, Writer[] writers)
     {
         OrderTopic warmup = topic with { Name = topic.Name + "_warmup", Records = topic.Records / 4, Keys = topic.Keys / 4 };
         await warmup.WriteAsync(node.Client);
         await topic.WriteAsync(node.Client);
-        Ingest[][] runs = [.. writers.Select(static _ => new Ingest[Rounds + 1])];
-        for (int round = 0; round <= Rounds; round++)
+        // This round lets each program compile its code.
+        foreach (Writer writer in writers)
+            await writer.WriteAsync(warmup, 0);
+        for (int round = 1; round <= options.Rounds; round++)
         {
-            for (int i = 0; i < writers.Length; i++)
-                runs[i][round] = await writers[i](round == 0 ? warmup : topic, round);
+            foreach (Writer writer in writers)
+                writer.Runs.Add(await writer.WriteAsync(topic, round));
             Console.WriteLine(
-                $"{topic.Name} {round}: {string.Join(" / ", runs.Select(each => Ingest.Figure(each[round].RowsPerSecond)))} rows/s"
+                $"{topic.Name} {round}: {Latest(static run => run.RowsPerSecond)} rows/s, {Latest(static run => run.SecondsPerMillion)} s of CPU time per million"
             );
         }
 
-        return [.. runs.Select(static each => each[1..])];
+        string Latest(Func<Ingest, double> figure) => string.Join(" / ", writers.Select(writer => Ingest.Figure(figure(writer.Runs[^1]))));
     }
 
-    private void Compare(string what, Ingest[] sink, Ingest[] peer)
+    private void Compare(string what, Writer sink, Writer peer)
     {
-        Row($"{what}: rows/s", Median(sink, static run => run.RowsPerSecond), Median(peer, static run => run.RowsPerSecond));
+        Row(
+            $"{what}, beside {peer.Name}: rows/s",
+            sink.Median(static run => run.RowsPerSecond),
+            peer.Median(static run => run.RowsPerSecond)
+        );
         Row(
             "… CPU time per million rows (s)",
-            Median(sink, static run => run.SecondsPerMillion),
-            Median(peer, static run => run.SecondsPerMillion)
+            sink.Median(static run => run.SecondsPerMillion),
+            peer.Median(static run => run.SecondsPerMillion)
         );
-
-        static double Median(Ingest[] runs, Func<Ingest, double> figure) => runs.Select(figure).Order().ElementAt(Rounds / 2);
     }
 
     private void Row(string what, double sink, double peer)
@@ -150,4 +179,12 @@ internal sealed class SinksBench(TablesOptions options, OrderNode node, ConnectW
             ["pk.mode"] = "record_key",
             ["pk.fields"] = "key",
         };
+
+    /// <param name="WriteAsync">Writes a topic, in the round with a number.</param>
+    private sealed record Writer(string Name, Func<OrderTopic, int, Task<Ingest>> WriteAsync)
+    {
+        public List<Ingest> Runs { get; } = [];
+
+        public double Median(Func<Ingest, double> figure) => Runs.Select(figure).Order().ElementAt(Runs.Count / 2);
+    }
 }

@@ -49,6 +49,9 @@ internal sealed record StartupOptions
                 --node --quick     as above; quick: 20,000 records, without Spark
               sinks                Connect's Parquet sink beside the table worker, and its JDBC sink beside bare Npgsql loops
                 --millions N       records for Parquet (4); PostgreSQL gets a twentieth
+                --rounds N         measured runs of each writer (3)
+                --only SINK        parquet or jdbc
+                --earlier FILE     a moldau executable whose worker is measured in turns with this one
                 --node --quick     as above; quick: 20,000 records
               mirror               a mirror of Apache Kafka: throughput beside MirrorMaker 2, lag, a promotion, 5,000 partitions
                 --peer DIR         Apache Kafka, the source (required)

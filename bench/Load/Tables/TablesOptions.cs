@@ -3,7 +3,7 @@ using Moldau.Load.Startup;
 
 namespace Moldau.Load.Tables;
 
-/// <summary>Contains the options of the benchmarks of tables and of sinks.</summary>
+/// <summary>Contains the options of the benchmark of tables.</summary>
 internal sealed record TablesOptions
 {
     /// <summary>Gets the number of records in each topic.</summary>
