@@ -15,14 +15,6 @@ internal static partial class LogMessages
     )]
     public static partial void OffsetReset(this ILogger logger, TopicPartition partition, long stored);
 
-    [LoggerMessage(
-        EventId = 12310,
-        Level = LogLevel.Warning,
-        Message = "Cannot find out which offsets the files in {Folder} have. If offsets were reset, records may get "
-            + "into a second file: {Reason}"
-    )]
-    public static partial void FilesNotListed(this ILogger logger, string folder, string reason);
-
     [LoggerMessage(EventId = 11310, Level = LogLevel.Debug, Message = "Wrote {Key} (records: {Records})")]
     public static partial void FileWritten(this ILogger logger, string key, int records);
 

@@ -131,6 +131,52 @@ public sealed class SinkTests
     }
 
     [Fact]
+    public async Task A_postponed_record_is_put_again_into_the_same_task_and_repeats_nothing()
+    {
+        await using Scene scene = await StartAsync("1", "2", "{", "4");
+        TaskCompletionSource ready = new();
+        int opened = 0;
+        scene.Sink.OnOpen = (_, _) => opened++;
+        scene.Sink.OnRecord = record =>
+            _ = record.Value is 2L && !ready.Task.IsCompleted ? throw new PostponedException(record, "busy") : 0;
+        await scene.PutAsync("k", [.. Tolerant, "value.converter=JsonConverter", "value.converter.schemas.enable=false"]);
+
+        Assert.Equal("Retrying: busy", await scene.TraceAsync("k", "RESTARTING"));
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":1}""");
+        ready.SetResult();
+
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":4}""");
+        Assert.Equal(["1", "2", "4"], scene.Sink.Values);
+        Assert.Equal(["{"], await scene.ValuesAsync("dead"));
+        Assert.Equal(1, opened);
+    }
+
+    [Fact]
+    public async Task Records_that_are_deleted_while_the_task_waits_show_in_the_status_once()
+    {
+        await using Scene scene = await StartAsync("a");
+        await scene.RunAsync("k", Tolerant);
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":1}""");
+        await scene.StopAsync("k");
+        foreach (string value in (string[])["b", "c", "d"])
+            await scene.Kafka.ProduceAsync("in", null, value);
+        await scene.Kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("in", 0)] = 3 });
+        int outages = 2;
+        scene.Sink.OnRecord = _ =>
+        {
+            if (Interlocked.Decrement(ref outages) >= 0)
+                throw new RetriableException("down");
+        };
+
+        await scene.SendAsync("PUT", "/connectors/k/resume");
+
+        await scene.UntilOffsetsAsync("k", """{"kafka_offset":4}""");
+        await Scene.UntilAsync(async () => (await scene.Worker.StatusAsync("k"))["tasks"]![0]!["gauges"] is not null);
+        Assert.Equal(["a", "d"], scene.Sink.Values);
+        Assert.Equal(2, (long)(await scene.Worker.StatusAsync("k"))["tasks"]![0]!["gauges"]!["missed_records"]!);
+    }
+
+    [Fact]
     public async Task Retries_during_an_outage_do_not_repeat_a_dead_letter()
     {
         await using Scene scene = await StartAsync("bad", "b");

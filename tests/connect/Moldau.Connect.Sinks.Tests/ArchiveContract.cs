@@ -117,6 +117,25 @@ public abstract class ArchiveContract
     [Fact]
     public Task A_rewind_into_an_earlier_file_waits() => AssertRewindWaitsAsync(50);
 
+    [Fact]
+    public Task A_rewind_into_the_last_file_waits() => AssertRewindWaitsAsync(150);
+
+    [Fact]
+    public async Task A_cut_whose_records_were_compacted_since_makes_no_second_file()
+    {
+        await using SinkTaskDriver sink = await Sink().Started();
+        await sink.PutAsync(OrdersFrom(0, 200));
+        Commits[Orders] = Commits[Orders] with { Offset = 100 };
+
+        await sink.StartAsync();
+        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(101, 199)));
+        await sink.StartAsync();
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(101, 199)));
+
+        Assert.Contains("already reach offset 199", wait.Message, StringComparison.Ordinal);
+        await AssertEachOnceAsync(200);
+    }
+
     protected static SinkRecord[] OrdersFrom(int first, int count, string item = "x") =>
         [.. Enumerable.Range(first, count).Select(id => OrderAt(id, id, item))];
 
@@ -162,26 +181,6 @@ public abstract class ArchiveContract
     }
 }
 
-/// <summary>Adds what holds only in a store that tells where its last file ends. A folder with the names of S3 does not.</summary>
-public abstract class ServerArchiveContract : ArchiveContract
-{
-    [Fact]
-    public async Task A_cut_whose_records_were_compacted_since_makes_no_second_file()
-    {
-        await using SinkTaskDriver sink = await Sink().Started();
-        await sink.PutAsync(OrdersFrom(0, 200));
-        Commits[Orders] = Commits[Orders] with { Offset = 100 };
-
-        await sink.StartAsync();
-        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(101, 199)));
-
-        await AssertEachOnceAsync(200);
-    }
-
-    [Fact]
-    public Task A_rewind_into_the_last_file_waits() => AssertRewindWaitsAsync(150);
-}
-
 public sealed class FolderArchiveTests : ArchiveContract, IDisposable
 {
     private readonly FolderAsBucket bucket = new();
@@ -225,7 +224,7 @@ public sealed class MinioFixture() : StoreFixture(StoreServerKind.Minio);
 public sealed class HdfsFixture() : StoreFixture(StoreServerKind.Hdfs);
 
 [Trait("category", "full")]
-public sealed class MinioArchiveTests(MinioFixture minio) : ServerArchiveContract, IClassFixture<MinioFixture>
+public sealed class MinioArchiveTests(MinioFixture minio) : ArchiveContract, IClassFixture<MinioFixture>
 {
     protected override string[] Destination => RealStoreTests.S3(minio.Server);
 
@@ -268,11 +267,28 @@ public sealed class MinioArchiveTests(MinioFixture minio) : ServerArchiveContrac
         await AssertEachOnceAsync(100);
     }
 
+    [Fact]
+    public async Task A_rewind_into_the_last_file_of_another_writer_waits()
+    {
+        using IObjectStore store = Open();
+        string lines = string.Concat(Enumerable.Range(0, 100).Select(static id => $"{{\"id\":{id},\"item\":\"x\"}}\n"));
+        await store.PutAsync($"{Folder}/orders/partition=0/orders+0+0000000000.json", Encoding.UTF8.GetBytes(lines), default);
+        Commits[Orders] = new(99, Note: null);
+        await using SinkTaskDriver sink = await Sink().Started();
+
+        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(OrdersFrom(99, 100)));
+        Commits[Orders] = new(100, Note: null);
+        await sink.StartAsync();
+        await sink.PutAsync(OrdersFrom(100, 100));
+
+        await AssertEachOnceAsync(200);
+    }
+
     protected override IObjectStore Open() => RealStoreTests.Open(minio.Server);
 }
 
 [Trait("category", "long")]
-public sealed class HdfsArchiveTests(HdfsFixture hdfs) : ServerArchiveContract, IClassFixture<HdfsFixture>
+public sealed class HdfsArchiveTests(HdfsFixture hdfs) : ArchiveContract, IClassFixture<HdfsFixture>
 {
     protected override string[] Destination =>
         ["connector.class=io.confluent.connect.hdfs3.Hdfs3SinkConnector", $"hdfs.url=webhdfs://127.0.0.1:{hdfs.Server.Port + 1}/tmp"];

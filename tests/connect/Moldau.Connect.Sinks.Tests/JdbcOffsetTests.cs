@@ -10,6 +10,7 @@ namespace Moldau.Connect.Sinks.Tests;
 public sealed partial class JdbcOffsetTests(PostgresFixture postgres) : PostgresTests(postgres)
 {
     private static readonly string[] Inserts = ["insert.mode=insert", "pk.mode=none", "pk.fields=", "batch.size=100"];
+    private static readonly SinkTopic Mirror = new(new(3, 3), Partitions: 1);
 
     [Theory]
     [InlineData("exactly_once")]
@@ -170,6 +171,89 @@ public sealed partial class JdbcOffsetTests(PostgresFixture postgres) : Postgres
 
         Assert.Contains("the topic has lost some of them", wait.Message, StringComparison.Ordinal);
         Assert.Equal(2, Commits[Orders].Offset);
+    }
+
+    [Fact]
+    public async Task A_restored_topic_makes_the_task_wait_also_if_the_last_record_had_no_row()
+    {
+        await using SinkTaskDriver sink = await Sink([.. Inserts, "errors.tolerance=all"]).Started();
+        await sink.PutAsync([.. OrdersFrom(0, 3), Record(3, null, key: 3)]);
+        Commits[Orders] = Commits[Orders] with { Offset = 2 };
+        SinkRecord[] others = [.. OrdersFrom(2, 4).Select(static record => record with { TimestampMs = 7 })];
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => RestartAsync(sink, others));
+
+        Assert.Contains("may have other records there", wait.Message, StringComparison.Ordinal);
+        await AssertEachOnceAsync(3);
+    }
+
+    [Fact]
+    public async Task A_record_without_a_row_moves_no_offset_that_the_group_has_refused()
+    {
+        SinkRecord[] records = [.. OrdersFrom(0, 2), Record(2, null, key: 9), OrderAt(3, 2, "x")];
+        await using SinkTaskDriver sink = await Sink([.. Inserts, "errors.tolerance=all"]).Started();
+        await sink.PutAsync(records[..2]);
+        sink.IsFenced = true;
+        await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(records[2..3]));
+        sink.IsFenced = false;
+
+        await RestartAsync(sink, records);
+
+        await AssertEachOnceAsync(3);
+    }
+
+    [Theory]
+    [InlineData("pk.mode=none")]
+    [InlineData("pk.mode=kafka")]
+    public async Task A_failover_to_a_mirror_and_back_repeats_no_record(string keyMode)
+    {
+        SinkRecord[] records = OrdersFrom(0, 8);
+        await using SinkTaskDriver sink = await Sink([.. Inserts, keyMode]).Started();
+        await sink.PutAsync(records[..4]);
+
+        Commits[Orders] = Commits[Orders] with { Offset = 2 };
+        sink.Topics["orders"] = Mirror;
+        await RestartAsync(sink, records[..6]);
+        Commits[Orders] = Commits[Orders] with { Offset = 5 };
+        sink.Topics.Clear();
+        await sink.StartAsync();
+        await sink.PutAsync(records);
+
+        await AssertEachOnceAsync(8);
+    }
+
+    [Fact]
+    public async Task A_failover_of_both_the_cluster_and_the_database_leaves_no_gap()
+    {
+        SinkRecord[] records = OrdersFrom(0, 6);
+        await using SinkTaskDriver sink = await Sink(Inserts).Started();
+        await sink.PutAsync(records[..4]);
+        await Sql(
+            $"DELETE FROM orders WHERE id >= 2; UPDATE moldau_sink_offsets SET next_offset = 2, record_timestamp = {records[1].TimestampMs}"
+        );
+
+        sink.Topics["orders"] = Mirror;
+        await sink.StartAsync();
+        await sink.PutAsync(records);
+
+        await AssertEachOnceAsync(6);
+    }
+
+    [Fact]
+    public async Task A_mirror_that_lacks_written_records_makes_the_task_wait_until_its_offset_is_set()
+    {
+        await using SinkTaskDriver sink = await Sink(Inserts).Started();
+        await sink.PutAsync(OrdersFrom(0, 4));
+        Commits[Orders] = Commits[Orders] with { Offset = 2 };
+        sink.Topics["orders"] = Mirror;
+        SinkRecord[] mirrored = [.. OrdersFrom(0, 3), OrderAt(3, 4, "x") with { TimestampMs = 7 }];
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => RestartAsync(sink, mirrored));
+        Commits[Orders] = new(3, Note: null);
+        await RestartAsync(sink, mirrored);
+
+        Assert.Contains("failover to a mirror", wait.Message, StringComparison.Ordinal);
+        await AssertEachOnceAsync(5);
     }
 
     [Fact]

@@ -135,6 +135,23 @@ public sealed class OpenSearchTests : IClassFixture<OpenSearchFixture>, IDisposa
         Assert.Equal(["""{"id":1,"item":"new"}"""], await Documents());
     }
 
+    [Fact]
+    public async Task A_version_beyond_the_end_of_a_restored_partition_makes_the_task_wait_until_it_writes_upserts()
+    {
+        await using SinkTaskDriver sink = await Sink().Started();
+        await sink.PutAsync([OrderAt(90, 1, "old")]);
+        sink.EndOffsets[Orders] = 91;
+        await sink.PutAsync([OrderAt(5, 1, "replayed")]);
+        sink.EndOffsets[Orders] = 90;
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync([OrderAt(89, 1, "new")]));
+        await using SinkTaskDriver advised = await Sink("write.method=upsert").Started();
+        await advised.PutAsync([OrderAt(89, 1, "new")]);
+
+        Assert.Matches("version 90, which is beyond the end.*write.method=upsert", wait.Message);
+        Assert.Equal(["""{"id":1,"item":"new"}"""], await Documents());
+    }
+
     [Theory]
     [InlineData("key.ignore=false", "versions")]
     [InlineData("key.ignore=true", "ids")]
@@ -194,6 +211,61 @@ public sealed class OpenSearchTests : IClassFixture<OpenSearchFixture>, IDisposa
         Assert.Empty(sink.DeadLetters);
         JsonNode mapping = (await http.GetFromJsonAsync<JsonNode>($"{index}/_mapping"))![index]!["mappings"]!;
         Assert.Equal("short", (string?)mapping["properties"]!["note"]!["type"]);
+    }
+
+    [Theory]
+    [InlineData("long", 4.0, 4.55, "drop the fraction")]
+    [InlineData("integer", "123", "00123", "change the spelling")]
+    [InlineData("date", null, 1_706_933_106_789_000, "read the number as milliseconds")]
+    public async Task A_value_that_its_field_would_change_waits_unless_a_key_accepts_that(
+        string type,
+        object? kept,
+        object changed,
+        string effect
+    )
+    {
+        await PutAsync(
+            index,
+            """{"mappings":{"properties":{"a":{"properties":{"b":{"type":"TYPE"}}}}}}""".Replace("TYPE", type, StringComparison.Ordinal)
+        );
+        Schema field = changed switch
+        {
+            double => Schema.Float64,
+            string => Schema.String,
+            _ => Schema.Int64 with { Name = "io.debezium.time.MicroTimestamp" },
+        };
+        Schema inner = Schema.Struct(("b", field.Optional()));
+        Schema row = Schema.Struct(("id", Schema.Int32), ("a", Schema.Array(inner)));
+        SinkRecord[] records = [RecordWith(0, kept), RecordWith(1, changed)];
+        await using SinkTaskDriver strict = await Sink().Started();
+        await using SinkTaskDriver lenient = await Sink("moldau.lossy.fields=a.b").Started();
+
+        MismatchException wait = await Assert.ThrowsAsync<MismatchException>(() => strict.PutAsync(records));
+        Assert.Single(await Documents());
+        await lenient.PutAsync(records[1..]);
+
+        Assert.Matches($"{effect}.*moldau.lossy.fields=a.b", wait.Message);
+        Assert.Equal(2, (await Documents()).Length);
+
+        SinkRecord RecordWith(int id, object? value) => Record(id, new Struct(row, [id, new object?[] { new Struct(inner, [value]) }]));
+    }
+
+    [Theory]
+    [InlineData("{}", "4.55")]
+    [InlineData("""{"price":{"properties":{"scale":{"type":"integer"}}}}""", """{"scale":2,"value":"Acc="}""")]
+    public async Task A_decimal_of_variable_scale_is_a_number_unless_the_index_has_it_as_an_object(string fields, string expected)
+    {
+        await PutAsync(index, $$$"""{"mappings":{"properties":{{{fields}}}}}""");
+        Schema number = Schema.Struct(("scale", Schema.Int32), ("value", Schema.Bytes)) with
+        {
+            Name = "io.debezium.data.VariableScaleDecimal",
+        };
+        Schema row = Schema.Struct(("id", Schema.Int32), ("price", number));
+        await using SinkTaskDriver sink = await Sink().Started();
+
+        await sink.PutAsync([Record(0, new Struct(row, [1, new Struct(number, [2, new byte[] { 1, 199 }])]))]);
+
+        Assert.Equal([$$"""{"id":1,"price":{{expected}}}"""], await Documents());
     }
 
     [Fact]

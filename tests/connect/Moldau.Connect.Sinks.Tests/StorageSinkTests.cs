@@ -118,6 +118,26 @@ public sealed class StorageSinkTests : IDisposable
         Assert.Single(bucket.Keys);
     }
 
+    [Theory]
+    [InlineData("Date", 19_756, "2024/month=02/day=03")]
+    [InlineData("Timestamp", 1_706_933_106_789, "2024/month=02/day=03")]
+    [InlineData("MicroTimestamp", 1_706_933_106_789_000, "2024/month=02/day=03")]
+    [InlineData("NanoTimestamp", -1L, "1969/month=12/day=31")]
+    public async Task The_times_of_Debezium_choose_a_folder_in_their_own_unit(string type, object time, string day)
+    {
+        Schema field = (time is int ? Schema.Int32 : Schema.Int64) with { Name = $"io.debezium.time.{type}" };
+        await using SinkTaskDriver sink = await Sink(
+                "flush.size=1",
+                "partitioner.class=DailyPartitioner",
+                "timestamp.extractor=RecordField"
+            )
+            .Started();
+
+        await sink.PutAsync([Record(0, new Struct(Schema.Struct(("timestamp", field)), [time]), key: 1)]);
+
+        Assert.Equal([$"topics/orders/year={day}/orders+0+0000000000.json"], bucket.Keys);
+    }
+
     [Fact]
     public async Task Folders_and_the_schedule_follow_the_time_zone_and_YYYY_is_the_calendar_year()
     {

@@ -74,6 +74,9 @@ internal sealed class JobRunner
     /// <summary>Gets the topics of which a sink has skipped all recent records.</summary>
     public SkipStreaks Skips { get; }
 
+    /// <summary>Gets the records that were deleted before a sink has read them.</summary>
+    public MissedRecords Missed { get; } = new();
+
     /// <summary>Gets or sets the cause of the last retry. A sink clears it when a commit has advanced.</summary>
     public string? LastCause { get; set; }
 

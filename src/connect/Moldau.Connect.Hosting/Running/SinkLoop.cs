@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Connect.Hosting.Configuration;
 using Moldau.Connect.Java;
@@ -53,7 +54,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         errors = new(job);
         string regex = job.Settings.Values.GetString("topics.regex");
         pattern = regex.Length == 0 ? null : new JavaRegex(regex);
-        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector);
+        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector) with { OnRecordsLost = NoteMissed };
         // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
         consumer = new(client, pattern is null ? options : options with { AllowTopicCreation = false });
         GroupId = options.GroupId!;
@@ -104,6 +105,15 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         // Code of the task must not run on the thread of a socket.
         await Task.Yield();
         return described;
+    }
+
+    public async ValueTask<long> FindEndOffsetAsync(TopicPartition partition, CancellationToken cancellation)
+    {
+        ListedOffset end = (await client.Admin.Partitions.ListOffsetsAsync([partition], OffsetSpec.Latest, cancellation: cancellation))[0];
+        // Code of the task must not run on the thread of a socket.
+        await Task.Yield();
+        end.ThrowIfFailed();
+        return end.Offset;
     }
 
     public void Seek(TopicPartition partition, long offset)
@@ -184,6 +194,13 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         word.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
             ? word
             : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    // The task goes on, because retention would delete more records while it waits.
+    private void NoteMissed(LostRecords lost)
+    {
+        job.Missed.Add(lost);
+        SetGauge("missed_records", job.Missed.Count);
+    }
 
     // The task is disposed before the consumer leaves the group, so that its successor finds its locks and files released.
     private async Task RunTaskAsync()
@@ -312,6 +329,13 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         {
             throw await WaitAtAsync(OriginalOf(mismatch.Record, mismatch), mismatch.Message);
         }
+        catch (PostponedException postponed)
+        {
+            count = EndBatchAt(OriginalOf(postponed.Record, postponed));
+            obstacle = postponed;
+            // A dead letter among the records that are read again is recognized only after its flush.
+            await FlushDeadLettersAsync(job.Abandoning);
+        }
 
         if (obstacle is DataException fault)
             throw await WaitAtAsync(polled[count], $"{codec.Stage.ClassName} refuses its schema: {fault.Message}");
@@ -335,10 +359,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     private async Task<RetriableException> WaitAtAsync(ConsumedRecord stray, string cause)
     {
         await task.FlushAsync(stray.Partition, job.Abandoning);
-        int index = batch.FindIndex(record => record.Origin == stray.Partition && record.Offset == stray.Offset);
-        if (index >= 0)
-            batch.RemoveRange(index, batch.Count - index);
-        Advance(polled.TakeWhile(record => record.Partition != stray.Partition || record.Offset != stray.Offset).Count());
+        Advance(EndBatchAt(stray));
         positions[stray.Partition] = stray.Offset;
         string partition = stray.Partition.Partition.ToString(CultureInfo.InvariantCulture);
         string offset = stray.Offset.ToString(CultureInfo.InvariantCulture);
@@ -346,6 +367,15 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
             $"the record at offset {stray.Offset} of {stray.Partition} does not fit: {cause}. To skip only this record, run: "
                 + $"moldau connector skip {Quoted(ConnectorName)} {stray.Partition.Topic} {partition} {offset} --connect {job.Worker.Url}"
         );
+    }
+
+    // Removes a record and all after it from the batch, and returns how many polled records precede it.
+    private int EndBatchAt(ConsumedRecord end)
+    {
+        int index = batch.FindIndex(record => record.Origin == end.Partition && record.Offset == end.Offset);
+        if (index >= 0)
+            batch.RemoveRange(index, batch.Count - index);
+        return polled.TakeWhile(record => record.Partition != end.Partition || record.Offset != end.Offset).Count();
     }
 
     // Notes that the batch is put, and with it the first polled records.

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Text.Json;
+using Moldau.Protocol;
 
 namespace Moldau.Connect.Sinks.Elasticsearch;
 
@@ -80,7 +82,13 @@ internal sealed class BulkWriter(SearchClient client, SearchSettings settings, I
         }
     }
 
-    private static byte[] BodyOf(BulkAction[] actions) => [.. actions.SelectMany(static action => action.Lines)];
+    private static ReadOnlyMemory<byte> BodyOf(BulkAction[] actions)
+    {
+        ArrayBufferWriter<byte> body = new(actions.Sum(static action => action.Lines.Length));
+        foreach (BulkAction action in actions)
+            body.Write(action.Lines);
+        return body.WrittenMemory;
+    }
 
     private static bool IsRefusedByMapping(SearchAnswer item)
     {
@@ -123,7 +131,7 @@ internal sealed class BulkWriter(SearchClient client, SearchSettings settings, I
         if (answer.Member("items") is not { ValueKind: JsonValueKind.Array } list || list.GetArrayLength() != actions.Length)
             return (0, "the answer is not that of a bulk request; check connection.url");
         SearchAnswer[] items = [.. list.EnumerateArray().Select(SearchAnswer.OfItem)];
-        await CheckConflictsAsync([.. actions.Where((action, i) => action.IsVersioned && items[i].Status == 409)], cancellation);
+        await CheckConflictsAsync(actions, items, cancellation);
         for (int i = 0; i < items.Length; i++)
         {
             SearchAnswer item = items[i];
@@ -137,13 +145,19 @@ internal sealed class BulkWriter(SearchClient client, SearchSettings settings, I
         return (items.Length, null);
     }
 
-    private async Task CheckConflictsAsync(BulkAction[] late, CancellationToken cancellation)
+    private async Task CheckConflictsAsync(BulkAction[] actions, SearchAnswer[] items, CancellationToken cancellation)
     {
+        Conflict[] late =
+        [
+            .. from pair in actions.Zip(items)
+            where pair.First.IsVersioned && pair.Second.Status == 409
+            select new Conflict(pair.First, pair.Second.ConflictingVersion),
+        ];
         if (late.Length == 0)
             return;
-        foreach (BulkAction action in late.DistinctBy(static action => action.Record.Origin.Topic))
-            await indexes.CheckConflictAsync(action, cancellation);
-        context.Logger.VersionsOutdated(late.Length, late[0].Record.Offset, late[0].Record.Origin);
+        foreach (IGrouping<TopicPartition, Conflict> partition in late.GroupBy(static conflict => conflict.Action.Record.Origin))
+            await indexes.CheckConflictAsync(partition.MaxBy(static conflict => conflict.Version)!, cancellation);
+        context.Logger.VersionsOutdated(late.Length, late[0].Action.Record.Offset, late[0].Action.Record.Origin);
         outdated += late.Length;
         context.SetGauge("outdated_records", outdated);
     }

@@ -6,9 +6,12 @@ using Moldau.Connect.Java;
 
 namespace Moldau.Connect.Sinks.Elasticsearch;
 
-/// <summary>Represents the lines of a bulk request for one record.</summary>
+/// <summary>Represents what a bulk request does for one record.</summary>
 /// <param name="IsVersioned">Whether a conflict means that the index already has this record or a later one.</param>
-internal sealed record BulkAction(SinkRecord Record, string Index, byte[] Lines, bool IsVersioned);
+internal sealed record BulkAction(SinkRecord Record, string Index, string Id, bool IsVersioned)
+{
+    public byte[] Lines { get; init; } = [];
+}
 
 /// <summary>Translates records into the actions of bulk requests.</summary>
 internal sealed class Documents(SearchSettings settings, Mappings mappings)
@@ -20,6 +23,7 @@ internal sealed class Documents(SearchSettings settings, Mappings mappings)
 
     private readonly JsonOutput json = new();
 
+    /// <summary>Returns the action for a record, without its lines.</summary>
     /// <exception cref="DataException">The record cannot become a document.</exception>
     /// <exception cref="MismatchException">No record like it can.</exception>
     public BulkAction ActionOf(SinkRecord record)
@@ -27,8 +31,15 @@ internal sealed class Documents(SearchSettings settings, Mappings mappings)
         const string NoDocument = "a document must be a struct or a map; for JSON, use JsonConverter instead of StringConverter";
         if (record.Value is not (null or Struct or IReadOnlyDictionary<object, object?>))
             throw record.ValueSchema is null ? new DataException(NoDocument) : new MismatchException(record, NoDocument);
-        string index = IndexOf(record);
-        bool isVersioned = settings.IsVersioned(record.Topic);
+        return new(record, IndexOf(record), IdOf(record), settings.IsVersioned(record.Topic));
+    }
+
+    /// <param name="mapping">The mapping of the index; null if it was not read.</param>
+    /// <exception cref="DataException">A value cannot be written.</exception>
+    /// <exception cref="MismatchException">The index would lose or change a value.</exception>
+    public byte[] LinesOf(BulkAction action, MappedField? mapping)
+    {
+        SinkRecord record = action.Record;
         json.Clear();
         json.Raw(
             (record.Value, settings.IsUpsert) switch
@@ -38,21 +49,23 @@ internal sealed class Documents(SearchSettings settings, Mappings mappings)
                 _ => """{"index":{"""u8,
             }
         );
-        Member("_index", index);
-        Member("_id", IdOf(record));
-        if (isVersioned)
+        json.Name("_index");
+        json.String(action.Index);
+        json.Name("_id");
+        json.String(action.Id);
+        if (action.IsVersioned)
         {
-            Member("version", record.Offset);
-            Member("version_type", "external");
+            json.Raw(""","version_type":"external","version":"""u8);
+            json.Integer(record.Offset);
         }
         json.Raw("}}\n"u8);
         if (record.Value is not null)
         {
             json.Raw(settings.IsUpsert ? """{"doc_as_upsert":true,"doc":"""u8 : ""u8);
-            WriteDocument(record);
+            new DocumentWriter(json, settings, mappings, action).Write(mapping);
             json.Raw(settings.IsUpsert ? "}\n"u8 : "\n"u8);
         }
-        return new(record, index, json.Written.ToArray(), isVersioned);
+        return json.Written.ToArray();
     }
 
     // The name that Confluent's sink gives the index of a topic.
@@ -85,85 +98,5 @@ internal sealed class Documents(SearchSettings settings, Mappings mappings)
         return Encoding.UTF8.GetByteCount(id) is > 0 and <= IdBytesMax
             ? id
             : throw new DataException($"the key cannot be an id, which has 1 to {IdBytesMax} bytes");
-    }
-
-    private void WriteDocument(SinkRecord record)
-    {
-        if (record.Value is Struct content)
-            Enclose("{}", content.Schema.Fields, field => Column(record, field.Name, content.Values[field.Index], field.Schema));
-        else if (
-            record.Value is IReadOnlyDictionary<object, object?> map
-            && (record.ValueSchema is null || mappings.IsObject(record.ValueSchema))
-        )
-            Enclose("{}", map, entry => Column(record, JavaText.Of(entry.Key), entry.Value, record.ValueSchema?.ValueSchema));
-        else
-            Write(record.ValueSchema, record.Value);
-    }
-
-    // An upsert leaves out a value that has not changed. A document that is an event, with the id of its offset, replaces nothing.
-    private void Column(SinkRecord record, string name, object? value, Schema? schema)
-    {
-        if (!settings.Unavailable.Matches(value) || settings.IgnoresKey(record.Topic))
-        {
-            Member(name, value, schema);
-        }
-        else if (!settings.IsUpsert)
-        {
-            throw new MismatchException(
-                record,
-                $"its field '{name}' has a placeholder for an unchanged value, which would replace that value. "
-                    + $"Set write.method=upsert, which keeps it. {UnavailableValue.Remedy}"
-            );
-        }
-    }
-
-    private void Member(string name, object? value, Schema? schema = null)
-    {
-        json.Name(name);
-        Write(schema, value);
-    }
-
-    // Times are milliseconds since 1970, which is what a field of the type date takes a number for.
-    private void Write(Schema? schema, object? value)
-    {
-        switch (value ?? (schema is { IsOptional: false } ? schema.DefaultValue : null))
-        {
-            case Instant instant:
-                json.Integer(instant.UnixMs);
-                break;
-            case BigDecimal number:
-                json.Raw(number.ToPlainString());
-                break;
-            case Struct content:
-                Enclose("{}", content.Schema.Fields, field => Member(field.Name, content.Values[field.Index], field.Schema));
-                break;
-            case IReadOnlyList<object?> elements:
-                Enclose("[]", elements, element => Element(() => Write(schema?.ValueSchema, element)));
-                break;
-            case IReadOnlyDictionary<object, object?> map when schema is null || mappings.IsObject(schema):
-                Enclose("{}", map, entry => Member(JavaText.Of(entry.Key), entry.Value, schema?.ValueSchema));
-                break;
-            case IReadOnlyDictionary<object, object?> map:
-                Schema pair = Mappings.EntryOf(schema);
-                Write(null, map.Select(entry => new Struct(pair, [entry.Key, entry.Value])).ToArray());
-                break;
-            case var plain:
-                new JsonValueWriter(json, hasNumericDecimals: true, replacesNull: false).WriteValue(null, plain);
-                break;
-        }
-    }
-
-    private void Element(Action write)
-    {
-        json.Separate();
-        write();
-    }
-
-    private void Enclose<T>(string brackets, IEnumerable<T> items, Action<T> write)
-    {
-        json.Raw(brackets[0]);
-        foreach (T item in items)
-            write(item);
-        json.Raw(brackets[1]);
     }
 }

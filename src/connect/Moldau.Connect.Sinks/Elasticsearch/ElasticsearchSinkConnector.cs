@@ -63,6 +63,12 @@ internal sealed class ElasticsearchSinkConnector : SinkConnector
             "false",
             "Whether a record that cannot become a document is skipped, also without errors.tolerance=all."
         )
+        .Define(
+            SearchSettings.LossyKey,
+            ConfigType.List,
+            "",
+            "The fields whose type in the index may change a value, as paths with dots, or *."
+        )
         .Include(UnavailableValue.Config)
         .Refuse("data.stream.type", "none", "Write to an index or an alias.")
         .Refuse("data.stream.dataset", null, "Write to an index or an alias.")

@@ -66,8 +66,8 @@ internal sealed class ElasticsearchSinkTask : SinkTask
         try
         {
             BulkAction action = documents.ActionOf(record);
-            await indexes.PrepareAsync(action, cancellation);
-            return action;
+            MappedField? mapping = await indexes.PrepareAsync(action, cancellation);
+            return action with { Lines = documents.LinesOf(action, mapping) };
         }
         catch (MismatchException)
         {

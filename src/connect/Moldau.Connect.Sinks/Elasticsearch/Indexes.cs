@@ -1,8 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Protocol;
 
 namespace Moldau.Connect.Sinks.Elasticsearch;
+
+/// <summary>Represents an action that an index has refused, because its document has this version.</summary>
+internal sealed record Conflict(BulkAction Action, long Version);
 
 /// <summary>
 /// Creates indexes, adds the fields of new schemas to their mappings, and checks that offsets still mean what they did there.
@@ -16,43 +20,55 @@ internal sealed class Indexes(SearchClient client, SearchSettings settings, Mapp
     private const int PreparedMax = 10_000;
     private const string MetaPrefix = "moldau.topic.";
 
-    private readonly HashSet<(string Index, string Topic, Schema? Schema)> prepared = [];
+    private readonly Dictionary<(string Index, string Topic, Schema? Schema), MappedField?> prepared = [];
 
     /// <summary>Forgets what was checked. A topic may have gained partitions since.</summary>
     public void Forget() => prepared.Clear();
 
-    /// <summary>Makes an index ready for a record.</summary>
+    /// <summary>Makes an index ready for a record, and returns the mapping that it had; null if the record needs none.</summary>
     /// <exception cref="MismatchException">The record has no schema for the mapping.</exception>
     /// <exception cref="RetriableException">The index fails, or its documents come from other offsets.</exception>
-    public async ValueTask PrepareAsync(BulkAction action, CancellationToken cancellation)
+    public async ValueTask<MappedField?> PrepareAsync(BulkAction action, CancellationToken cancellation)
     {
         SinkRecord record = action.Record;
         bool needsMapping = record.Value is not null && !settings.IgnoresSchema(record.Topic);
         if (needsMapping && record.ValueSchema is null)
             throw new MismatchException(record, "it has no schema for a mapping: set schema.ignore=true");
-        (string, string, Schema? Schema) key = (action.Index, record.Origin.Topic, needsMapping ? record.ValueSchema : null);
-        if (prepared.Contains(key))
-            return;
+        Schema? schema = record.Value is null ? null : record.ValueSchema;
+        (string, string, Schema?) key = (action.Index, record.Origin.Topic, schema);
+        if (prepared.TryGetValue(key, out MappedField? mapping))
+            return mapping;
         await CreateAsync(action.Index, cancellation);
         bool usesOffsets = action.IsVersioned || settings.IgnoresKey(record.Topic);
-        JsonNode? present = usesOffsets || needsMapping ? await ReadMappingAsync(action.Index, cancellation) : null;
+        JsonNode? present = usesOffsets || schema is not null ? await ReadMappingAsync(action.Index, cancellation) : null;
         if (usesOffsets)
             await CheckTopicAsync(action, present?["_meta"] as JsonObject ?? [], cancellation);
-        if (key.Schema is not null && Mappings.Missing(mappings.Of(key.Schema), present) is { } missing)
+        if (needsMapping && Mappings.Missing(mappings.Of(schema!), present) is { } missing)
             await AddFieldsAsync(action.Index, missing, cancellation);
         if (prepared.Count >= PreparedMax)
             prepared.Clear();
-        prepared.Add(key);
+        mapping = present is null ? null : new(present);
+        prepared[key] = mapping;
+        return mapping;
     }
 
     /// <summary>
-    /// Checks that a version which the index has refused is an old one, and not that of a key which has moved to another partition.
+    /// Checks that an index has refused a record for a later one of its partition, and not for an offset of another log.
     /// </summary>
-    /// <exception cref="RetriableException">The topic has gained partitions.</exception>
-    public async Task CheckConflictAsync(BulkAction action, CancellationToken cancellation)
+    /// <exception cref="RetriableException">The topic has gained partitions, or the partition has no record with that offset.</exception>
+    public async Task CheckConflictAsync(Conflict conflict, CancellationToken cancellation)
     {
-        SinkTopic now = await context.DescribeTopicAsync(action.Record.Origin.Topic, cancellation);
-        CheckPartitions(action, context.AssignmentOf(action.Record.Origin).FirstPartitions, now.Partitions);
+        TopicPartition origin = conflict.Action.Record.Origin;
+        SinkTopic now = await context.DescribeTopicAsync(origin.Topic, cancellation);
+        CheckPartitions(conflict.Action, context.AssignmentOf(origin).FirstPartitions, now.Partitions);
+        if (conflict.Version < await context.FindEndOffsetAsync(origin, cancellation))
+            return;
+        throw new RetriableException(
+            $"the index {conflict.Action.Index} refuses offset {conflict.Action.Record.Offset} of {origin}, because the document has the "
+                + $"version {conflict.Version}, which is beyond the end of that partition. The topic has lost records, as after a restore "
+                + "from a backup, or the key was written from another partition. Set write.method=upsert, which needs no versions, or "
+                + "write to a new index"
+        );
     }
 
     /// <summary>

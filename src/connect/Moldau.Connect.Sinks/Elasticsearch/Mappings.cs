@@ -50,6 +50,7 @@ internal sealed class Mappings(SearchSettings settings)
         schema switch
         {
             { Logical: LogicalType.Decimal } => Typed("double"),
+            _ when VariableDecimal.Is(schema) => Typed("double"),
             { Logical: not LogicalType.None } => Typed("date"),
             { Type: DataType.Array } => Of(schema.ValueSchema!),
             { Type: DataType.Map } => IsObject(schema) ? new() { ["properties"] = new JsonObject() } : Of(EntryOf(schema)),

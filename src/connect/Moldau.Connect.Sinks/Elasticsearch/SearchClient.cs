@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Headers;
@@ -5,18 +6,25 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Moldau.Connect.Sinks.Elasticsearch;
 
 /// <summary>Represents an answer of the cluster, or one item of a bulk request's answer.</summary>
 /// <param name="Body">The JSON, or nothing if the answer has none.</param>
-internal readonly record struct SearchAnswer(int Status, JsonElement Body)
+internal readonly partial record struct SearchAnswer(int Status, JsonElement Body)
 {
     public bool IsSuccess => Status is >= 200 and < 300;
 
     public string? ErrorType => ErrorMember("type");
 
     public string Error => $"{Status} {ErrorType} {ErrorMember("reason")}".TrimEnd() is var text && text.Length > 500 ? text[..500] : text;
+
+    /// <summary>Gets the version of the document that has caused a conflict, or -1 if the answer does not say.</summary>
+    public long ConflictingVersion =>
+        long.TryParse(CurrentVersion().Match(ErrorMember("reason") ?? "").ValueSpan, CultureInfo.InvariantCulture, out long version)
+            ? version
+            : -1;
 
     /// <summary>Returns the answer in an item of a bulk request's answer, whose one member is named after its action.</summary>
     public static SearchAnswer OfItem(JsonElement item)
@@ -27,6 +35,10 @@ internal readonly record struct SearchAnswer(int Status, JsonElement Body)
 
     public JsonElement Member(string name) =>
         Body.ValueKind == JsonValueKind.Object && Body.TryGetProperty(name, out JsonElement member) ? member : default;
+
+    // The reason begins with the id, which may contain anything.
+    [GeneratedRegex(@"(?<=current version \[)[0-9]+", RegexOptions.RightToLeft)]
+    private static partial Regex CurrentVersion();
 
     private string? ErrorMember(string name) =>
         new SearchAnswer(0, Member("error")).Member(name) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;

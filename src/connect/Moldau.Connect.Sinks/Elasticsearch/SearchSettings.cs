@@ -11,6 +11,9 @@ internal enum TombstoneAction
 /// <summary>Holds the settings of the sink for Elasticsearch, without those of its connection.</summary>
 internal sealed class SearchSettings(ConnectConfig config)
 {
+    public const string LossyKey = "moldau.lossy.fields";
+
+    private readonly HashSet<string> lossyFields = [.. config.GetList(LossyKey)];
     private readonly bool ignoresKeys = config.GetBoolean("key.ignore");
     private readonly bool ignoresSchemas = config.GetBoolean("schema.ignore");
     private readonly HashSet<string> keylessTopics = [.. config.GetList("topic.key.ignore")];
@@ -37,6 +40,9 @@ internal sealed class SearchSettings(ConnectConfig config)
     public long RetryBackoffMs { get; } = config.GetLong("retry.backoff.ms");
 
     public UnavailableValue Unavailable { get; } = new(config);
+
+    /// <summary>Returns whether the configuration accepts that a field of an index changes values.</summary>
+    public bool IsLossy(string path) => lossyFields.Contains(path) || lossyFields.Contains("*");
 
     public bool IgnoresKey(string topic) => ignoresKeys || keylessTopics.Contains(topic);
 

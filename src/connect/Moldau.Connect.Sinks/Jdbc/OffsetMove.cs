@@ -22,8 +22,11 @@ internal sealed class PartitionOffset(TopicPartition partition, Uuid topicId, st
     /// <summary>Gets or sets the row as this task has last read or written it.</summary>
     public StoredOffset Stored { get; set; } = stored;
 
-    /// <summary>Gets the offset from which to write; null if the row is of an earlier run, so that the group's commit decides.</summary>
-    public long? Next => Stored.Run == run ? Stored.Next : null;
+    /// <summary>
+    /// Gets or sets how far the run has written; null if no row is of this run, so that the group's commit decides. After a failover to a
+    /// mirror, it is at first the row of another topic id.
+    /// </summary>
+    public StoredOffset? Written { get; set; }
 
     /// <summary>Gets or sets whether the group has taken a commit of this task since the row was read.</summary>
     public bool IsClaimed { get; set; }
@@ -62,7 +65,10 @@ internal sealed class OffsetMove(string table, string group, Dictionary<Partitio
     public void Apply()
     {
         foreach ((PartitionOffset offset, StoredOffset target) in targets)
+        {
             offset.Stored = target;
+            offset.Written = target;
+        }
     }
 
     /// <exception cref="RetriableException">The transaction has failed because the offsets were not the expected ones.</exception>

@@ -74,8 +74,9 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
         }
         if (settings.KeyMode == KeyMode.Kafka)
             RefuseOtherTopics(partitions, rows);
+        ILookup<TopicPartition, StoredOffset> rowsOf = rows.ToLookup(static row => row.Key.Partition, static row => row.Value);
         foreach (TopicPartition partition in partitions)
-            Open(partition, rows[(partition, TopicIdOf(partition))]);
+            Open(partition, rows[(partition, TopicIdOf(partition))], rowsOf[partition]);
     }
 
     public void Close(TopicPartition partition) => offsets.Remove(partition);
@@ -85,18 +86,13 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
     public bool IsWritten(SinkRecord record)
     {
         PartitionOffset offset = offsets[record.Origin];
-        if (offset.Next is not { } next || record.Offset >= next)
+        if (offset.Written is not { } written || record.Offset >= written.Next)
         {
             offset.IsVerified = true;
             return false;
         }
-        if (offset.IsVerified || record.Offset != next - 1 || record.TimestampMs != offset.Stored.TimestampMs)
-        {
-            throw new RetriableException(
-                $"the database has the records of {record.Origin} before offset {next}, but the topic has lost some of them, as after a "
-                    + "restore from a backup. Stop the connector, and set its offset to the first record that the database lacks"
-            );
-        }
+        if (offset.IsVerified || record.Offset != written.Next - 1 || record.TimestampMs != written.TimestampMs)
+            throw Diverged(record.Origin, written, "the topic has lost some of them");
         offset.IsVerified = true;
         return true;
     }
@@ -127,20 +123,28 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
     )
     {
         Dictionary<TopicPartition, long> verified = new(handled.Where(each => offsets[each.Key].IsVerified));
-        Dictionary<TopicPartition, long> ahead = new(verified.Where(each => each.Value > (offsets[each.Key].Next ?? -1)));
+        Dictionary<TopicPartition, long> ahead = new(verified.Where(each => each.Value > (offsets[each.Key].Written?.Next ?? -1)));
         if (ahead.Count > 0)
         {
-            await ClaimAsync(ahead, cancellation);
+            // No record can verify such an offset later, so it never gets ahead of the group's.
+            await context.CommitAsync(ahead, cancellation);
             await MoveAsync(ahead, cancellation);
         }
-        return verified.ToDictionary(static each => each.Key, each => offsets[each.Key].Stored.Next);
+        return verified.ToDictionary(static each => each.Key, each => offsets[each.Key].Written!.Next);
     }
+
+    private static RetriableException Diverged(TopicPartition partition, StoredOffset written, string problem) =>
+        new(
+            $"the database has the records of {partition} before offset {written.Next}, but {problem}, as after a restore from a backup or "
+                + "a failover to a mirror. Stop the connector, and set its offset to the first record that the database lacks"
+        );
 
     private static string NameOf(JdbcSettings settings) => string.Join('.', settings.OffsetsTable.Split('.').Select(Identifier));
 
     private string TopicIdOf(TopicPartition partition) => context.AssignmentOf(partition).Topic.Id.ToString();
 
-    private void Open(TopicPartition partition, StoredOffset stored)
+    // A mirror has another topic id, but the same offsets and notes. So the row of any id counts, if it is of the commit's run.
+    private void Open(TopicPartition partition, StoredOffset stored, IEnumerable<StoredOffset> ofAllIds)
     {
         SinkAssignment assignment = context.AssignmentOf(partition);
         // Only inserts do harm when they are repeated.
@@ -153,26 +157,32 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
             );
         }
         string run = assignment.Commit?.Note ?? RandomNumberGenerator.GetHexString(16, lowercase: true);
-        PartitionOffset offset = new(partition, assignment.Topic.Id, run, stored);
+        PartitionOffset offset = new(partition, assignment.Topic.Id, run, stored)
+        {
+            Written = ofAllIds.Where(row => row.Run == run).MaxBy(static row => row.Next),
+        };
         offsets[partition] = offset;
         context.SetNote(partition, run);
-        if (offset.Next is not { } next)
+        if (offset.Written is { } written)
+            Continue(offset, written, assignment.Commit!.Offset);
+        else if (stored.Next >= 0 && stored.Next != assignment.Commit?.Offset)
+            context.Logger.OffsetReset(partition, stored.Next);
+    }
+
+    private void Continue(PartitionOffset offset, StoredOffset written, long committed)
+    {
+        if (written.Next == committed)
+            return;
+        if (written.Next < committed && written == offset.Stored)
         {
-            if (stored.Next >= 0 && stored.Next != assignment.Commit?.Offset)
-                context.Logger.OffsetReset(partition, stored.Next);
+            context.Seek(offset.Partition, written.Next);
             return;
         }
-        long committed = assignment.Commit!.Offset;
-        // A cluster that was restored from a backup has the same topic id, an older commit, and soon other records at these offsets.
-        if (next > committed && stored.TimestampMs is not null)
-        {
-            offset.IsVerified = false;
-            context.Seek(partition, next - 1);
-        }
-        else if (next != committed)
-        {
-            context.Seek(partition, next);
-        }
+        // A restored cluster or a mirror has an older commit, and may have other records at these offsets. The last written one tells.
+        if (written.TimestampMs is null)
+            throw Diverged(offset.Partition, written, $"the group's offset is {committed}, and the topic may have other records there");
+        offset.IsVerified = false;
+        context.Seek(offset.Partition, written.Next - 1);
     }
 
     private void RefuseOtherTopics(
@@ -183,6 +193,9 @@ internal sealed class OffsetTable(NpgsqlConnection connection, JdbcSettings sett
         foreach (((TopicPartition partition, string topicId), StoredOffset stored) in rows)
         {
             if (stored.Next < 0 || !partitions.Contains(partition) || topicId == TopicIdOf(partition))
+                continue;
+            // Only a mirror has commits of the same run.
+            if (stored.Run == context.AssignmentOf(partition).Commit?.Note)
                 continue;
             throw new RetriableException(
                 $"the rows have their offsets as primary key, and were written from another topic named {partition.Topic}: it was created "

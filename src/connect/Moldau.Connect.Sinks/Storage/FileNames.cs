@@ -9,13 +9,16 @@ namespace Moldau.Connect.Sinks.Storage;
 internal readonly record struct FilePlace(string Topic, string Folder, FilePart Part);
 
 /// <summary>Makes and reads the keys of files below <c>topics.dir</c>, with the names of Confluent's sinks.</summary>
-internal sealed class FileNames(StorageSettings settings, string prefix)
+internal sealed partial class FileNames(StorageSettings settings, string prefix)
 {
     // HDFS allows 255 bytes in a name, to which an unfinished upload adds its suffix.
     private const int NameBytesMax = 200;
     private const int StemBytesMax = 900;
 
     public static string FolderOf(string topic) => Partitioner.Escape(topic) + "/";
+
+    /// <summary>Returns whether a file holds values, and not the keys or headers of the same records.</summary>
+    public static bool HoldsValues(string key) => !KeysOrHeaders().IsMatch(key);
 
     /// <summary>Returns the key of a file up to its offsets.</summary>
     /// <exception cref="DataException">No store takes the folder.</exception>
@@ -61,6 +64,9 @@ internal sealed class FileNames(StorageSettings settings, string prefix)
             RegexOptions.CultureInvariant
         );
     }
+
+    [GeneratedRegex(@"[0-9]\.(keys|headers)(\.[a-z]+)+\z")]
+    private static partial Regex KeysOrHeaders();
 
     private string Digits(long offset) => offset.ToString(CultureInfo.InvariantCulture).PadLeft(settings.OffsetDigits, '0');
 }

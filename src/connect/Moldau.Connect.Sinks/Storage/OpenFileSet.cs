@@ -43,7 +43,6 @@ internal sealed class OpenFileSet(StorageSettings settings, FileNames names, int
                 Keep(open.Files.GetValueOrDefault(own) ?? Open(open, own, stem, offset), offset, encoded.BytesOf(part));
                 continue;
             }
-            open.Topics.Add(own.Topic);
             open.Backlog ??= new("", 0, spool);
             Keep(open.Backlog, offset, Backlog.Frame(own, offset, encoded.BytesOf(part)));
         }
@@ -109,7 +108,6 @@ internal sealed class OpenFileSet(StorageSettings settings, FileNames names, int
     {
         OpenFile file = new(stem, offset, spool);
         open.Files[place] = file;
-        open.Topics.Add(place.Topic);
         Count++;
         return file;
     }

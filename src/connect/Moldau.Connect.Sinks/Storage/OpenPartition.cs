@@ -24,9 +24,6 @@ internal sealed class OpenPartition(long firstOffset, long firstTimeMs, long ope
 
     public OrderedDictionary<FilePlace, OpenFile> Files { get; } = [];
 
-    /// <summary>Gets the topics, after transformations, in whose folders the files lie.</summary>
-    public HashSet<string> Topics { get; } = [];
-
     /// <summary>Gets or sets the records from the first one for which the task could open no further file.</summary>
     public OpenFile? Backlog { get; set; }
 

@@ -18,7 +18,7 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
     private readonly SchemaCache<Node> layouts = new(Layout);
 
     // The buffers of the last file serve the next one.
-    private (Node Layout, ParquetWriter Writer, LeafValues[] Leaves)? idle;
+    private Buffers? idle;
 
     public override string Extension =>
         codec switch
@@ -43,12 +43,9 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
             _ => Codec.Uncompressed,
         };
         Node layout = layouts.Get(schema!);
-        if (!ReferenceEquals(idle?.Layout, layout))
-        {
-            ParquetWriter created = new(layout.Field.Type, metrics: null, number);
-            idle = (layout, created, [.. created.Leaves.Select(static _ => new LeafValues())]);
-        }
-        (_, ParquetWriter writer, LeafValues[] leaves) = idle!.Value;
+        Buffers buffers = ReferenceEquals(idle?.Layout, layout) ? idle : Buffers.For(layout, number);
+        ParquetWriter writer = buffers.Writer;
+        LeafValues[] leaves = buffers.Leaves;
         idle = null;
         foreach (RecordRun run in runs)
         {
@@ -58,7 +55,7 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
         }
         writer.Finish();
         if (leaves.Sum(static leaf => leaf.Heap.Length + (10L * leaf.Definitions.Capacity)) <= IdleBytesMax)
-            idle = (layout, writer, leaves);
+            idle = buffers;
         yield return writer.Take();
     }
 
@@ -68,7 +65,8 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
         while (!entries.IsEmpty)
         {
             Entry entry = MemoryMarshal.Read<Entry>(entries);
-            (TableLeaf column, LeafValues leaf) = (columns[entry.Leaf], leaves[entry.Leaf]);
+            TableLeaf column = columns[entry.Leaf];
+            LeafValues leaf = leaves[entry.Leaf];
             int length = column.HasBytes ? (int)entry.Value : 0;
             leaf.Definitions.Add(entry.Definition);
             leaf.Repetitions.Add(entry.Repetition);
@@ -187,16 +185,17 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
 
     private static Node Layout(Schema root)
     {
-        (int ids, int leaves) = (0, 0);
-        Node layout =
-            root.Type == DataType.Struct
-                ? NodeOf("record", root.IsOptional ? root with { IsOptional = false } : root, 0)
-                : throw new DataException("Parquet needs a struct as the value");
+        if (root.Type != DataType.Struct)
+            throw new DataException("Parquet needs a struct as the value");
+        int ids = 0;
+        int leaves = 0;
+        Node layout = NodeOf("record", root.IsOptional ? root with { IsOptional = false } : root, 0);
         return leaves <= ushort.MaxValue ? layout : throw new DataException($"Parquet files can have {ushort.MaxValue} columns");
 
         Node NodeOf(string name, Schema schema, int repetition)
         {
-            (int id, int firstLeaf) = (ids++, leaves);
+            int id = ids++;
+            int firstLeaf = leaves;
             repetition += schema.ValueSchema is null ? 0 : 1;
             Node[] children = schema.Type switch
             {
@@ -259,6 +258,15 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
     /// <param name="Repetition">The lists and maps around the node's content, itself included.</param>
     private sealed record Node(IcebergField Field, Schema Schema, Node[] Children, int FirstLeaf, int Leaves, byte Repetition);
 
+    private sealed record Buffers(Node Layout, ParquetWriter Writer, LeafValues[] Leaves)
+    {
+        public static Buffers For(Node layout, int codec)
+        {
+            ParquetWriter writer = new(layout.Field.Type, metrics: null, codec);
+            return new(layout, writer, [.. writer.Leaves.Select(static _ => new LeafValues())]);
+        }
+    }
+
     /// <summary>Represents a value or a null of one leaf. For bytes, the value is their length, and they follow.</summary>
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
     private record struct Entry(ushort Leaf, byte Definition, byte Repetition, long Value)
@@ -282,7 +290,10 @@ internal sealed class ParquetFormat(string codec, bool keepsNull) : FileFormat
         private readonly void Write(Span<byte> space, long value)
         {
             ref Entry written = ref MemoryMarshal.AsRef<Entry>(space);
-            (written.Leaf, written.Definition, written.Repetition, written.Value) = (Leaf, Definition, Repetition, value);
+            written.Leaf = Leaf;
+            written.Definition = Definition;
+            written.Repetition = Repetition;
+            written.Value = value;
         }
     }
 }

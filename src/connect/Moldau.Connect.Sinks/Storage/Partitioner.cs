@@ -42,7 +42,7 @@ internal sealed class Partitioner
             "timestamp.field",
             ConfigType.String,
             "timestamp",
-            "The field for RecordField: milliseconds, a Timestamp or ISO 8601. Dots lead to nested fields."
+            "The field for RecordField: milliseconds, a Timestamp, a date or timestamp of Debezium, or ISO 8601. Dots lead to nested fields."
         );
 
     // Hive escapes these in the names of partitions, and Spark reads them back.
@@ -85,6 +85,9 @@ internal sealed class Partitioner
     public TimeExtractor Extractor { get; }
 
     public bool NeedsTime => pattern is not null;
+
+    /// <summary>Gets whether the folder of a record depends on when it is written.</summary>
+    public bool FollowsClock => NeedsTime && Extractor == TimeExtractor.Wallclock;
 
     /// <summary>Returns a text as one part of a path, whatever it contains.</summary>
     public static string Escape(string text)
@@ -156,17 +159,25 @@ internal sealed class Partitioner
     private static ConnectException WrongShape(SinkRecord record, string problem) =>
         record.ValueSchema is null ? new DataException(problem) : new MismatchException(record, problem);
 
+    // Debezium's dates are days, and its timestamps are microseconds by default.
+    private static long MsOf(long number, Schema? schema) =>
+        schema is not null && TimeUnit.Of(schema) is { NeedsConversion: true } unit ? unit.ToMs(number) : number;
+
     private long StartOf(long timeMs) => JavaCalendar.Divide(LocalMs(timeMs), durationMs).Quotient * durationMs;
 
     private long TimeInField(SinkRecord record)
     {
         object? value = record.Value;
+        Schema? schema = null;
         foreach (string name in timeField)
+        {
+            schema = (value as Struct)?.Schema.Field(name)?.Schema;
             value = value is null ? null : FieldOf(record, value, name, "timestamp.field");
+        }
         return value switch
         {
-            long ms => ms,
-            int ms => ms,
+            long number => MsOf(number, schema),
+            int number => MsOf(number, schema),
             Instant instant => instant.UnixMs,
             string text
                 when text is [_, _, _, _, '-', ..]

@@ -39,6 +39,9 @@ internal sealed class StorageSettings(ConnectConfig config)
     /// <summary>Gets whether a file's name also has the offset of its last record.</summary>
     public required bool NamesLastOffset { get; init; }
 
+    /// <summary>Gets whether a file that begins with a certain record always has the same name.</summary>
+    public bool RepeatsNames => !NamesLastOffset && !Partitioner.FollowsClock;
+
     public required FileFormat Values { get; init; }
 
     /// <summary>Gets the format of the files with keys; null if there are none.</summary>

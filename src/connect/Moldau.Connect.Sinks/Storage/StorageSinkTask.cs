@@ -19,6 +19,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
     private FileUploads uploads = null!;
     private PartitionWriter writer = null!;
     private IObjectStore? store;
+    private FileSurvey? survey;
     private long ignored;
 
     // After a batch that has failed halfway, the worker's offsets may lie within files that were written.
@@ -34,9 +35,10 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         names = new(settings, place.Prefix);
         files = new(settings, names, connector.OpenFilesMax);
         store = place.Open(new ThreadPoolScheduler(context.Time, context.Logger.StoreFailed), connector.Providers);
-        StoredFiles stored = new(store, names, context);
+        StoredFiles stored = new(store);
+        survey = new(store, settings, names, context.Time);
         uploads = new(store, stored, context.Logger);
-        writer = new(store, files, stored, uploads, context);
+        writer = new(store, settings, files, survey, stored, uploads, context);
         return default;
     }
 
@@ -75,6 +77,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
 
     public override ValueTask DisposeAsync()
     {
+        survey?.Dispose();
         files?.Dispose();
         store?.Dispose();
         return base.DisposeAsync();
@@ -95,7 +98,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
                 await uploads.FinishAsync();
             }
         }
-        catch (MismatchException)
+        catch (ConnectException wait) when (wait is MismatchException or PostponedException)
         {
             hasFailed = false;
             throw;
@@ -162,7 +165,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         encoder.Encode(record, rotation.Fit(hasElapsed ? null : open, record));
         string folder = record.Value is null ? settings.TombstoneFolder : settings.Partitioner.FolderOf(record, timeMs);
         FilePlace place = new(record.Topic, folder, encoder.Parts[0].Part);
-        string stem = open?.Files.GetValueOrDefault(place)?.Stem ?? names.StemOf(record.Origin, place);
+        string stem = open?.Files.GetValueOrDefault(place)?.Stem ?? await PrepareFileAsync(record, place, cancellation);
         // Only a record that will be written may end files, or a dead letter would shift their ends.
         if (open is not null && (hasElapsed || !Takes(open)))
         {
@@ -172,6 +175,14 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         open ??= files.Begin(record.Origin, new(record.Offset, timeMs, nowMs, names.KeyOf(stem, record.Offset, record.Offset, place.Part)));
         files.Add(open, record.Offset, place, stem, encoder);
         return open;
+    }
+
+    // Returns the key of a new file up to its offsets.
+    private async ValueTask<string> PrepareFileAsync(SinkRecord record, FilePlace place, CancellationToken cancellation)
+    {
+        string stem = names.StemOf(record.Origin, place);
+        await writer.SurveyAsync(record, cancellation);
+        return stem;
     }
 
     private bool Takes(OpenPartition open)

@@ -51,6 +51,9 @@ public interface ISinkTaskContext : ITaskContext
     /// <summary>Asks the cluster for the present state of a topic.</summary>
     ValueTask<SinkTopic> DescribeTopicAsync(string topic, CancellationToken cancellation);
 
+    /// <summary>Asks the cluster for the offset after the last record of a partition.</summary>
+    ValueTask<long> FindEndOffsetAsync(TopicPartition partition, CancellationToken cancellation);
+
     /// <summary>
     /// Makes the worker continue a partition of this task at an offset, for a sink that keeps its offsets in the other system.
     /// </summary>

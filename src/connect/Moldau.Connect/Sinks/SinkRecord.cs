@@ -9,7 +9,12 @@ public sealed record SinkRecord : ConnectRecord
     /// <param name="origin">The partition from which the record was read.</param>
     /// <param name="offset">The record's offset in that partition.</param>
     public SinkRecord(TopicPartition origin, long offset)
-        : base(origin.Topic) => (Origin, Offset, Partition) = (origin, offset, origin.Partition);
+        : base(origin.Topic)
+    {
+        Origin = origin;
+        Offset = offset;
+        Partition = origin.Partition;
+    }
 
     /// <summary>Gets the partition from which the record was read. Transformations may change <see cref="ConnectRecord.Topic"/>, but not this.</summary>
     public TopicPartition Origin { get; }

@@ -36,6 +36,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     /// <summary>Gets the topics by name. A topic that is missing here has one partition, and always the same id.</summary>
     public IDictionary<string, SinkTopic> Topics { get; } = new Dictionary<string, SinkTopic>();
 
+    /// <summary>Gets the offset after the last record of each partition. A partition that is missing here has no end.</summary>
+    public IDictionary<TopicPartition, long> EndOffsets { get; } = new Dictionary<TopicPartition, long>();
+
     /// <summary>Gets or sets whether the group refuses commits, as it does for a task whose partitions have moved.</summary>
     public bool IsFenced { get; set; }
 
@@ -66,10 +69,15 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
         catch (MismatchException mismatch)
         {
             SinkRecord stray = mismatch.Record;
-            Advance(read.TakeWhile(record => (record.Origin, record.Offset) != (stray.Origin, stray.Offset)));
+            Advance(Before(stray, read));
             positions[stray.Origin] = stray.Offset;
             await Started(task).FlushAsync(stray.Origin, cancellation);
             await CommitAsync(cancellation);
+            throw;
+        }
+        catch (PostponedException postponed)
+        {
+            Advance(Before(postponed.Record, read));
             throw;
         }
         Advance(read);
@@ -132,6 +140,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
 
     ValueTask<SinkTopic> ISinkTaskContext.DescribeTopicAsync(string topic, CancellationToken cancellation) => new(TopicOf(topic));
 
+    ValueTask<long> ISinkTaskContext.FindEndOffsetAsync(TopicPartition partition, CancellationToken cancellation) =>
+        new(EndOffsets.TryGetValue(partition, out long end) ? end : long.MaxValue);
+
     private protected override ValueTask StartTaskAsync(ConnectConfig taskConfig, CancellationToken cancellation)
     {
         task = (Connector as SinkConnector ?? throw new ConfigException("connector.class", "is not a sink")).CreateTask();
@@ -145,6 +156,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
         seeks.Clear();
         return Interlocked.Exchange(ref task, null)?.DisposeAsync() ?? default;
     }
+
+    private static IEnumerable<SinkRecord> Before(SinkRecord end, SinkRecord[] records) =>
+        records.TakeWhile(record => record.Origin != end.Origin || record.Offset != end.Offset);
 
     private SinkTopic TopicOf(string name) => Topics.TryGetValue(name, out SinkTopic? topic) ? topic : DefaultTopic;
 

@@ -646,7 +646,8 @@ internal static class RuleNames
     public const string ConnectorRetrying = "connector-retrying";
 
     /// <summary>
-    /// A sink on Moldau's worker has skipped bad records. It is critical if all records of a topic were skipped for a minute.
+    /// A sink on Moldau's worker has skipped bad records. It is critical if all records of a topic were skipped for a minute, or if
+    /// retention has deleted records before the sink read them.
     /// </summary>
     public const string ConnectorSkipping = "connector-skipping";
 

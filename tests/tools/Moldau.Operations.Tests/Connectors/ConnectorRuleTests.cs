@@ -15,6 +15,7 @@ public sealed class ConnectorRuleTests
     [InlineData("JdbcSink", """{"id":0,"state":"RESTARTING","trace":"Retrying: no table"}""", "Warning connector-retrying")]
     [InlineData("JdbcSink", """{"id":0,"state":"RUNNING","trace":"No commit yet since: no table"}""", "Warning connector-retrying")]
     [InlineData("JdbcSink", """{"id":0,"state":"RUNNING","gauges":{"skipped_records":1}}""", "Warning connector-skipping")]
+    [InlineData("JdbcSink", """{"id":0,"state":"RUNNING","gauges":{"missed_records":1}}""", "Critical connector-skipping")]
     [InlineData(
         "JdbcSink",
         """{"id":0,"state":"RUNNING","trace":"all were skipped","gauges":{"skipped_records":9,"skipping_all_seconds":59}}""",

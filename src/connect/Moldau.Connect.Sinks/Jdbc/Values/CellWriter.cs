@@ -6,8 +6,7 @@ namespace Moldau.Connect.Sinks.Jdbc.Values;
 /// <param name="zone">The time zone of columns that have none of their own.</param>
 internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo zone)
 {
-    private readonly TimeUnit? unit = FieldTypes.TimeUnitOf(schema);
-    private readonly bool isVariableDecimal = FieldTypes.IsVariableDecimal(schema);
+    private readonly TimeUnit? unit = TimeUnit.Of(schema);
     private readonly CellWriter? elements =
         schema.Type == DataType.Array && column.Element is { } element ? new(schema.ValueSchema!, element, zone) : null;
 
@@ -25,15 +24,12 @@ internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo 
             Instant instant when unit is not null => TimeCells.Of(
                 instant.UnixMs,
                 unit,
-                unit.Kind == TypeKind.Timestamp ? zone : null,
+                unit.Kind == TimeKind.Timestamp ? zone : null,
                 column
             ),
             bool flag => OfBoolean(flag),
             byte[] bytes => OfBytes(bytes),
-            Struct { Values: [int scale, byte[] digits] } when isVariableDecimal => NumberCells.Of(
-                BigDecimal.FromBytes(digits, scale),
-                column
-            ),
+            Struct content when VariableDecimal.Of(content) is { } number => NumberCells.Of(number, column),
             _ => column.Kind is TypeKind.Json or TypeKind.Text ? JsonCells.Of(schema, value) : Cell.OfOtherType,
         };
 

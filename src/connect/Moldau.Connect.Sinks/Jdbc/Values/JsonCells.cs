@@ -15,7 +15,7 @@ internal static class JsonCells
     }
 
     private static bool HasVariableDecimal(Schema schema) =>
-        FieldTypes.IsVariableDecimal(schema)
+        VariableDecimal.Is(schema)
         || (schema.ValueSchema is { } elements && HasVariableDecimal(elements))
         || schema.Fields.Any(static field => HasVariableDecimal(field.Schema));
 
@@ -23,8 +23,8 @@ internal static class JsonCells
     {
         switch (HasVariableDecimal(schema) ? value : null)
         {
-            case Struct { Values: [int scale, byte[] digits] } when FieldTypes.IsVariableDecimal(schema):
-                json.Raw(BigDecimal.FromBytes(digits, scale).ToPlainString());
+            case Struct content when VariableDecimal.Of(content) is { } number:
+                json.Raw(number.ToPlainString());
                 break;
             case Struct content:
                 WriteObject(json, content.Schema.Fields.Select(field => (field.Name, field.Schema, content.Values[field.Index])));

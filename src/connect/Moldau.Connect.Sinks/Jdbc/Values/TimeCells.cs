@@ -26,12 +26,12 @@ internal static partial class TimeCells
         long micros = long.CreateSaturating(nanos / 1000);
         switch (unit.Kind)
         {
-            case TypeKind.Interval when isOpen || column.Kind == TypeKind.Interval:
-            case TypeKind.Time when column.Kind == TypeKind.Interval:
+            case TimeKind.Interval when isOpen || column.Kind == TypeKind.Interval:
+            case TimeKind.Time when column.Kind == TypeKind.Interval:
                 return Cell.RoundedIf(isRounded, string.Create(CultureInfo.InvariantCulture, $"{micros} microseconds"));
-            case TypeKind.Time when isOpen || column.Kind == TypeKind.Time:
+            case TimeKind.Time when isOpen || column.Kind == TypeKind.Time:
                 return Cell.RoundedIf(isRounded, Clock(micros));
-            case TypeKind.Date or TypeKind.Timestamp when isOpen || column.Kind is TypeKind.Date or TypeKind.Timestamp:
+            case TimeKind.Date or TimeKind.Timestamp when isOpen || column.Kind is TypeKind.Date or TypeKind.Timestamp:
                 // Sources use the ends of a long for PostgreSQL's infinity, and it has no finite time there.
                 if (number is long.MaxValue or long.MinValue || Int128.Abs(micros) >= long.MaxValue - MicrosPerDay)
                     return new(number > 0 ? "infinity" : "-infinity");
@@ -68,14 +68,14 @@ internal static partial class TimeCells
             ? Cell.Changed(text, "read a number that has no unit as seconds")
             : Cell.RoundedIf(Fraction().Match(text).ValueSpan.TrimEnd('0').Length > column.Scale, text);
 
-    private static Cell Moment(long micros, bool isRounded, TypeKind kind, TimeZoneInfo? zone, ColumnType column)
+    private static Cell Moment(long micros, bool isRounded, TimeKind kind, TimeZoneInfo? zone, ColumnType column)
     {
         long local = zone is null || column.HasZone ? micros : micros + OffsetMicros(micros, zone);
         (long days, long rest) = JavaCalendar.Divide(local, MicrosPerDay);
         (long cycles, long day) = JavaCalendar.Divide(days, DaysPerCycle);
         DateOnly date = new DateOnly(1970, 1, 1).AddDays((int)day);
         long year = date.Year + (400 * cycles);
-        string clock = kind == TypeKind.Date ? "" : " " + Clock(rest);
+        string clock = kind == TimeKind.Date ? "" : " " + Clock(rest);
         string offset = zone is not null && column.HasZone ? "+00" : "";
         string era = year > 0 ? "" : " BC";
         string text = string.Create(

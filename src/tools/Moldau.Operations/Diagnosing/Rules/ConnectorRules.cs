@@ -20,7 +20,7 @@ internal static class ConnectorRules
                         OfSlot(connector, evidence),
                         OfTables(connector, evidence),
                         OfSchedules(connector, evidence),
-                        SinkRules.OfSkippedRecords(connector, evidence),
+                        SinkRules.OfMissedRecords(connector, evidence) ?? SinkRules.OfSkippedRecords(connector, evidence),
                     ]
             )
             .OfType<Finding>();

@@ -4,7 +4,7 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds sinks that skip records. Such a sink is running and has no lag, so nothing else shows it.</summary>
+/// <summary>Finds sinks that skip or miss records. Such a sink is running and has no lag, so nothing else shows it.</summary>
 internal static class SinkRules
 {
     private const long SkippingSecondsMax = 60;
@@ -34,6 +34,26 @@ internal static class SinkRules
                 new(
                     $"Remove the cause. {where} To write them after all, stop the connector and set its offsets back.",
                     ShellCommand.Of("connector describe", connector.Name).With("--connect", evidence.Options.Connect!.Address)
+                ),
+            ]
+        );
+    }
+
+    public static Finding? OfMissedRecords(ConnectorStatus connector, Evidence evidence)
+    {
+        long missed = connector.Tasks.Sum(static task => task.Gauges.GetValueOrDefault("missed_records"));
+        if (missed == 0)
+            return null;
+        return new(
+            RuleNames.ConnectorSkipping,
+            Severity.Critical,
+            Subject.Connector(connector.Name),
+            $"Connector {connector.Name} has missed up to {Numbers.Of(missed, "record")}, deleted from Kafka before it could read them.",
+            [
+                new(
+                    "The worker's log has the offsets. Produce those records again, for example with a snapshot, and raise the topic's "
+                        + "retention. A restart of the tasks then ends this finding.",
+                    ShellCommand.Of("connector restart", connector.Name).With("--connect", evidence.Options.Connect!.Address)
                 ),
             ]
         );
