@@ -11,12 +11,7 @@ internal sealed class ElasticsearchSinkConnector : SinkConnector
         .Define("connection.timeout.ms", ConfigType.Int, "10000", "The time for connecting.", ConfigDef.Between(1))
         .Define("read.timeout.ms", ConfigType.Int, "90000", "The time for a request.", ConfigDef.Between(1))
         .Choose("elastic.security.protocol", "PLAINTEXT", ["PLAINTEXT", "SSL"], "SSL demands addresses with https.")
-        .Define(
-            "elastic.https.ssl.truststore.location",
-            ConfigType.String,
-            null,
-            "A PEM file with the CAs to trust instead of the machine's."
-        )
+        .Define(ConnectionSettings.TruststoreKey, ConfigType.String, null, "A PEM file with the CAs to trust instead of the machine's.")
         .Choose("elastic.https.ssl.truststore.type", "PEM", ["PEM"], "The format of that file. keytool -list -rfc converts Java's.")
         .Define("batch.size", ConfigType.Int, "2000", "The most records in one bulk request.", ConfigDef.Between(1))
         .Define("bulk.size.bytes", ConfigType.Int, "5242880", "The bytes at which a bulk request is full, or -1.", ConfigDef.Between(-1))
@@ -100,13 +95,9 @@ internal sealed class ElasticsearchSinkConnector : SinkConnector
     ) =>
         SinkChecks.Collect(() =>
         {
-            _ = new SearchSettings(config);
-            if (
-                config.GetString("elastic.security.protocol") == "SSL"
-                && config.GetList("connection.url").Any(static url => new Uri(url).Scheme != "https")
-            )
-                throw new ConfigException("connection.url", "elastic.security.protocol=SSL needs addresses with https");
-            if (config.GetString("behavior.on.null.values") == "delete" && config.GetBoolean("key.ignore"))
+            SearchSettings settings = new(config);
+            settings.Connection.Check();
+            if (settings.DeletesNothing)
                 return
                 [
                     new(

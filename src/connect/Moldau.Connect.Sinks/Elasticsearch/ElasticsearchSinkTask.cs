@@ -20,7 +20,7 @@ internal sealed class ElasticsearchSinkTask : SinkTask
         settings = new(config);
         Mappings mappings = new(settings);
         documents = new(settings, mappings);
-        client = new(config, context);
+        client = new(settings.Connection, context);
         indexes = new(client, settings, mappings, context);
         lease = new(context);
         writer = new(client, settings, indexes, lease, context);

@@ -54,26 +54,18 @@ internal sealed class SearchClient : IDisposable
     private readonly bool compresses;
     private int current;
 
-    public SearchClient(ConnectConfig config, IConnectorContext context)
+    public SearchClient(ConnectionSettings settings, IConnectorContext context)
     {
-        nodes = [.. config.GetList("connection.url").Select(static url => url.TrimEnd('/'))];
-        compresses = config.GetBoolean("connection.compression");
-        SocketsHttpHandler handler = new()
-        {
-            ConnectTimeout = TimeSpan.FromMilliseconds(config.GetInt("connection.timeout.ms")),
-            AllowAutoRedirect = false,
-        };
-        if (config.GetStringOrNull("elastic.https.ssl.truststore.location") is { Length: > 0 } path)
+        nodes = [.. settings.Nodes];
+        compresses = settings.Compresses;
+        SocketsHttpHandler handler = new() { ConnectTimeout = settings.ConnectTimeout, AllowAutoRedirect = false };
+        if (settings.Truststore is { Length: > 0 } path)
             handler.SslOptions.CertificateChainPolicy = Trusting(context.AllowedPath(path));
-        http = new(handler)
-        {
-            Timeout = TimeSpan.FromMilliseconds(config.GetInt("read.timeout.ms")),
-            MaxResponseContentBufferSize = AnswerBytesMax,
-        };
-        if (config.GetStringOrNull("connection.username") is { Length: > 0 } user)
+        http = new(handler) { Timeout = settings.RequestTimeout, MaxResponseContentBufferSize = AnswerBytesMax };
+        if (settings.User is { Length: > 0 } user)
             http.DefaultRequestHeaders.Authorization = new(
                 "Basic",
-                Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{config.GetStringOrNull("connection.password")}"))
+                Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{settings.Password}"))
             );
     }
 
@@ -168,12 +160,12 @@ internal sealed class SearchClient : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ConfigException("elastic.https.ssl.truststore.location", failure.Message);
+            throw new ConfigException(ConnectionSettings.TruststoreKey, failure.Message);
         }
         return policy.CustomTrustStore.Count > 0
             ? policy
             : throw new ConfigException(
-                "elastic.https.ssl.truststore.location",
+                ConnectionSettings.TruststoreKey,
                 "the file has no certificate in PEM; keytool -list -rfc converts a Java truststore"
             );
     }

@@ -8,7 +8,7 @@ internal enum TombstoneAction
     Delete,
 }
 
-/// <summary>Holds the settings of the sink for Elasticsearch, without those of its connection.</summary>
+/// <summary>Holds the settings of the sink for Elasticsearch.</summary>
 internal sealed class SearchSettings(ConnectConfig config)
 {
     public const string LossyKey = "moldau.lossy.fields";
@@ -18,6 +18,8 @@ internal sealed class SearchSettings(ConnectConfig config)
     private readonly bool ignoresSchemas = config.GetBoolean("schema.ignore");
     private readonly HashSet<string> keylessTopics = [.. config.GetList("topic.key.ignore")];
     private readonly HashSet<string> schemalessTopics = [.. config.GetList("topic.schema.ignore")];
+
+    public ConnectionSettings Connection { get; } = new(config);
 
     public bool IsUpsert { get; } = config.GetString("write.method") == "upsert";
 
@@ -40,6 +42,9 @@ internal sealed class SearchSettings(ConnectConfig config)
     public long RetryBackoffMs { get; } = config.GetLong("retry.backoff.ms");
 
     public UnavailableValue Unavailable { get; } = new(config);
+
+    /// <summary>Gets whether tombstones are meant to delete documents, although no document has a key as its id.</summary>
+    public bool DeletesNothing => Tombstones == TombstoneAction.Delete && ignoresKeys;
 
     /// <summary>Returns whether the configuration accepts that a field of an index changes values.</summary>
     public bool IsLossy(string path) => lossyFields.Contains(path) || lossyFields.Contains("*");

@@ -36,6 +36,8 @@ internal sealed class FileStreamSourceConnector : SourceConnector
             ? new(true)
             : throw new ConnectException("a partition needs the key 'filename', and an offset the key 'position' with a number of bytes");
 
+    private sealed record SourceSettings(string File, string Topic, int BatchSize);
+
     private sealed class LineReader : SourceTask
     {
         private const int LineBytesMax = 8 << 20;
@@ -44,16 +46,18 @@ internal sealed class FileStreamSourceConnector : SourceConnector
 
         private byte[] buffer = new byte[256 << 10];
         private Dictionary<string, object?> partition = [];
-        private ConnectConfig config = null!;
+        private SourceSettings settings = null!;
         private TimeProvider time = null!;
         private SafeFileHandle? file;
         private long position;
 
         public override async ValueTask StartAsync(ConnectConfig config, ISourceTaskContext context, CancellationToken cancellation)
         {
-            (this.config, time, partition) = (config, context.Time, new() { ["filename"] = config.GetString("file") });
+            settings = new(config.GetString("file"), config.GetString("topic"), config.GetInt("batch.size"));
+            time = context.Time;
+            partition = new() { ["filename"] = settings.File };
             position = (await context.ReadOffsetAsync(partition, cancellation))?.GetValueOrDefault("position") as long? ?? 0;
-            string path = context.AllowedPath(config.GetString("file"));
+            string path = context.AllowedPath(settings.File);
             FileAccessChecks.Guard(() => file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete));
         }
 
@@ -76,21 +80,20 @@ internal sealed class FileStreamSourceConnector : SourceConnector
         {
             if (RandomAccess.GetLength(file!) < position)
                 throw new ConnectException(
-                    $"{config.GetString("file")} is shorter than the {position} bytes that were read: stop the connector, and reset its offsets"
+                    $"{settings.File} is shorter than the {position} bytes that were read: stop the connector, and reset its offsets"
                 );
             ReadOnlySpan<byte> rest = buffer.AsSpan(0, RandomAccess.Read(file!, buffer, position));
-            // A carriage return at the end may be the first half of a line's end.
-            while (
-                records.Count < config.GetInt("batch.size")
-                && rest.IndexOfAny("\r\n"u8) is >= 0 and var end
-                && rest[end..] is not [(byte)'\r']
-            )
+            while (records.Count < settings.BatchSize)
             {
+                int end = rest.IndexOfAny("\r\n"u8);
+                // A carriage return at the end may be the first half of a line's end.
+                if (end < 0 || rest[end..] is [(byte)'\r'])
+                    break;
                 int start = position == 0 && rest.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
                 int next = end + (rest[end..].StartsWith("\r\n"u8) ? 2 : 1);
                 position += next;
                 records.Add(
-                    new(partition, new Dictionary<string, object?> { ["position"] = position }, config.GetString("topic"))
+                    new(partition, new Dictionary<string, object?> { ["position"] = position }, settings.Topic)
                     {
                         ValueSchema = Schema.String,
                         Value = Encoding.UTF8.GetString(rest[start..end]),

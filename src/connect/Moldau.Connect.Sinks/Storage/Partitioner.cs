@@ -94,9 +94,9 @@ internal sealed class Partitioner
     {
         if (text is "." or "..")
             return text.Replace(".", "%2E", StringComparison.Ordinal);
-        return text.AsSpan().ContainsAny(Escaped)
-            ? string.Concat(text.Select(static unit => Escaped.Contains(unit) ? $"%{(int)unit:X2}" : $"{unit}"))
-            : text;
+        if (!text.AsSpan().ContainsAny(Escaped))
+            return text;
+        return string.Concat(text.Select(static unit => Escaped.Contains(unit) ? $"%{(int)unit:X2}" : $"{unit}"));
     }
 
     /// <summary>Returns the milliseconds since 1970.</summary>
