@@ -42,7 +42,8 @@ internal sealed class UnavailableValue
         && value switch
         {
             string given => given == text || given == hstore,
-            int or long or double => false,
+            // Testing these for the interfaces below is slow.
+            int or long or double or bool or Instant or BigDecimal or Struct => false,
             byte[] given => given.AsSpan().SequenceEqual(bytes),
             IReadOnlyList<object?> and [var only] when uuid.Equals(only) || Matches(only) => true,
             IReadOnlyList<object?> numbers => numbers.Count == bytes.Length && numbers.Zip(bytes).All(IsSameByte),

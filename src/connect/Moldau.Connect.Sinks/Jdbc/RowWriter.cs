@@ -51,8 +51,11 @@ internal sealed class RowWriter(
     private static HashSet<Table> TablesOf(ReadOnlySpan<Row> rows)
     {
         HashSet<Table> tables = new(ReferenceEqualityComparer.Instance);
-        foreach (Row row in rows)
-            tables.Add(row.Statement.Layout.Table);
+        for (int i = 0; i < rows.Length; i++)
+        {
+            if (i == 0 || rows[i].Statement != rows[i - 1].Statement)
+                tables.Add(rows[i].Statement.Layout.Table);
+        }
         return tables;
     }
 

@@ -10,6 +10,8 @@ internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo 
     private readonly CellWriter? elements =
         schema.Type == DataType.Array && column.Element is { } element ? new(schema.ValueSchema!, element, zone) : null;
 
+    private JsonCells Json => field ??= new(schema);
+
     /// <exception cref="DataException">The value does not fit its own schema.</exception>
     public Cell Write(object value) =>
         value switch
@@ -30,7 +32,7 @@ internal sealed class CellWriter(Schema schema, ColumnType column, TimeZoneInfo 
             bool flag => OfBoolean(flag),
             byte[] bytes => OfBytes(bytes),
             Struct content when VariableDecimal.Of(content) is { } number => NumberCells.Of(number, column),
-            _ => column.Kind is TypeKind.Json or TypeKind.Text ? JsonCells.Of(schema, value) : Cell.OfOtherType,
+            _ => column.Kind is TypeKind.Json or TypeKind.Text ? Json.Of(value) : Cell.OfOtherType,
         };
 
     // Debezium's times stay numbers, unless the table has a column for times.

@@ -4,13 +4,29 @@ using Moldau.Connect.Converters;
 namespace Moldau.Connect.Sinks.Jdbc.Values;
 
 /// <summary>Writes structs, arrays and maps as JSON, with Debezium's decimals of variable scale as numbers at any depth.</summary>
-internal static class JsonCells
+internal sealed class JsonCells
 {
-    /// <exception cref="DataException">The value does not fit its schema.</exception>
-    public static Cell Of(Schema schema, object value)
+    private readonly Schema root;
+    private readonly bool hasVariableDecimal;
+    private readonly JsonOutput json = new();
+    private readonly JsonValueWriter plain;
+
+    /// <param name="root">The schema of the field.</param>
+    public JsonCells(Schema root)
     {
-        JsonOutput json = new();
-        Write(json, schema, value);
+        this.root = root;
+        hasVariableDecimal = HasVariableDecimal(root);
+        plain = new(json, hasNumericDecimals: true, replacesNull: false);
+    }
+
+    /// <exception cref="DataException">The value does not fit its schema.</exception>
+    public Cell Of(object value)
+    {
+        json.Clear();
+        if (hasVariableDecimal)
+            Write(root, value);
+        else
+            plain.WriteValue(root, value);
         return new(Encoding.UTF8.GetString(json.Written));
     }
 
@@ -19,7 +35,7 @@ internal static class JsonCells
         || (schema.ValueSchema is { } elements && HasVariableDecimal(elements))
         || schema.Fields.Any(static field => HasVariableDecimal(field.Schema));
 
-    private static void Write(JsonOutput json, Schema schema, object? value)
+    private void Write(Schema schema, object? value)
     {
         switch (HasVariableDecimal(schema) ? value : null)
         {
@@ -27,33 +43,33 @@ internal static class JsonCells
                 json.Raw(number.ToPlainString());
                 break;
             case Struct content:
-                WriteObject(json, content.Schema.Fields.Select(field => (field.Name, field.Schema, content.Values[field.Index])));
+                WriteObject(content.Schema.Fields.Select(field => (field.Name, field.Schema, content.Values[field.Index])));
                 break;
             case IReadOnlyDictionary<object, object?> map when schema.KeySchema?.Type == DataType.String:
-                WriteObject(json, map.Select(entry => ((string)entry.Key, schema.ValueSchema!, entry.Value)));
+                WriteObject(map.Select(entry => ((string)entry.Key, schema.ValueSchema!, entry.Value)));
                 break;
             case IReadOnlyList<object?> elements when schema.Type == DataType.Array:
                 json.Raw('[');
                 foreach (object? element in elements)
                 {
                     json.Separate();
-                    Write(json, schema.ValueSchema!, element);
+                    Write(schema.ValueSchema!, element);
                 }
                 json.Raw(']');
                 break;
             default:
-                new JsonValueWriter(json, hasNumericDecimals: true, replacesNull: false).WriteValue(schema, value);
+                plain.WriteValue(schema, value);
                 break;
         }
     }
 
-    private static void WriteObject(JsonOutput json, IEnumerable<(string Name, Schema Schema, object? Value)> members)
+    private void WriteObject(IEnumerable<(string Name, Schema Schema, object? Value)> members)
     {
         json.Raw('{');
         foreach ((string name, Schema schema, object? value) in members)
         {
             json.Name(name);
-            Write(json, schema, value);
+            Write(schema, value);
         }
         json.Raw('}');
     }
