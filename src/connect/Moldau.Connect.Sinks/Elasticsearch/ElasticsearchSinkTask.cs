@@ -20,7 +20,7 @@ internal sealed class ElasticsearchSinkTask : SinkTask
         settings = new(config);
         Mappings mappings = new(settings);
         documents = new(settings, mappings);
-        client = new(config, context);
+        client = new(settings.Connection, context);
         indexes = new(client, settings, mappings, context);
         lease = new(context);
         writer = new(client, settings, indexes, lease, context);
@@ -66,8 +66,8 @@ internal sealed class ElasticsearchSinkTask : SinkTask
         try
         {
             BulkAction action = documents.ActionOf(record);
-            await indexes.PrepareAsync(action, cancellation);
-            return action;
+            MappedField? mapping = await indexes.PrepareAsync(action, cancellation);
+            return action with { Lines = documents.LinesOf(action, mapping) };
         }
         catch (MismatchException)
         {
