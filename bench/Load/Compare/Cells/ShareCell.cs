@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Sharing;
 using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Wire;
@@ -11,58 +9,34 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class ShareCell()
     : ServedCell(
         "share",
-        $"{Members} members of a share group read and accept records of 100 B from {Partitions} partitions",
+        $"{JobBacklog.Members} members of a share group read and accept records of {JobBacklog.RecordBytes} B from {JobBacklog.Partitions} partitions",
         FlushTier.PageCache,
         [new("records/s"), new("broker's CPU-µs for each record")]
     )
 {
-    private const int Members = 4,
-        Partitions = 4,
-        RecordBytes = 100,
-        BatchBytes = 8 * 1024;
-
     public override bool IsDefault => false;
 
-    public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
+    public override WarmupLoad WarmUp => AcceptAllAsync;
+
+    /// <summary>Has a new group accept a backlog, and returns the figures of this cell.</summary>
+    public static async Task<double[]> AcceptAllAsync(BrokerUnderTest broker, CellScale scale)
     {
-        await using TestTopic topic = await TestTopic.CreateAsync(broker, Name, Partitions);
-        var ledger = new PartitionLedger(Partitions);
-        // Each record is locked and acknowledged, which costs much more than reading it.
-        await Filling.WriteAsync(topic, BatchTemplate.OfBytes(BatchBytes, RecordBytes), ledger, scale.SmallBytes / 8);
-        await using KafkaClient client = KafkaClient.Create(broker.Bootstrap);
-        string group = $"{Name}-{topic.Id}";
-        await client.Admin.Configs.AlterAsync(
-            new ConfigResource(ConfigResourceType.Group, group),
-            [new ConfigChange("share.auto.offset.reset", ConfigOperation.Set, "earliest")]
-        );
-        var progress = new Progress(ledger.Total);
-        using var ended = new CancellationTokenSource(Limits.StockRun);
-        await Task.WhenAll(Enumerable.Range(0, Members).Select(_ => ReadAsync(client, group, topic, progress, broker, ended.Token)));
-        if (progress.Read != ledger.Total)
-            throw new LostRecordsException($"{ledger.Total} records were written, and {progress.Read} delivered");
-        return [progress.PerSecond, progress.ProcessorTime.TotalMicroseconds / ledger.Total];
+        await using JobBacklog backlog = await JobBacklog.CreateAsync(broker, scale.SmallBytes);
+        var progress = new Progress(backlog.Jobs, broker);
+        await backlog.WorkAsync(AcknowledgementMode.Implicit, async (consumer, ended) =>
+        {
+            while (!progress.IsComplete)
+                progress.Add((await consumer.PollAsync(Limits.SettlingStep, ended)).Count);
+        });
+        if (progress.Read != backlog.Jobs)
+            throw new LostRecordsException($"{backlog.Jobs} records were written, and {progress.Read} delivered");
+        return [progress.PerSecond, progress.ProcessorTime.TotalMicroseconds / backlog.Jobs];
     }
 
-    private static async Task ReadAsync(
-        KafkaClient client,
-        string group,
-        TestTopic topic,
-        Progress progress,
-        BrokerUnderTest broker,
-        CancellationToken ended
-    )
-    {
-        await using var consumer = new ShareConsumer(client, new ShareConsumerOptions { GroupId = group });
-        consumer.Subscribe([topic.Name]);
-        while (!progress.IsComplete)
-        {
-            int read = (await consumer.PollAsync(Limits.SettlingStep, ended)).Count;
-            progress.Add(read, broker);
-        }
-    }
+    public override Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale) => AcceptAllAsync(broker, scale);
 
     /// <summary>What all members have read since the first record: joining takes the time of a heartbeat with every broker.</summary>
-    private sealed class Progress(long records)
+    private sealed class Progress(long records, BrokerUnderTest broker)
     {
         private readonly Lock gate = new();
         private long began,
@@ -77,14 +51,18 @@ internal sealed class ShareCell()
 
         public double PerSecond => records / Stopwatch.GetElapsedTime(began, completed).TotalSeconds;
 
-        public void Add(int count, BrokerUnderTest broker)
+        public void Add(int count)
         {
             if (count == 0)
                 return;
             lock (gate)
             {
                 if (Read == 0)
-                    (began, processorTimeBefore) = (Stopwatch.GetTimestamp(), broker.ProcessorTime);
+                {
+                    began = Stopwatch.GetTimestamp();
+                    processorTimeBefore = broker.ProcessorTime;
+                }
+
                 Read += count;
                 if (Read < records)
                     return;

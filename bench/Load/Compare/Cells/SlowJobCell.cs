@@ -1,9 +1,6 @@
 using System.Diagnostics;
-using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Sharing;
 using Moldau.Load.Compare.Brokers;
-using Moldau.Load.Compare.Wire;
 
 namespace Moldau.Load.Compare.Cells;
 
@@ -11,47 +8,28 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class SlowJobCell()
     : ServedCell(
         "share-slow",
-        $"{Members} members of a share group work on {Partitions} partitions, and one job in {SlowEvery:N0} takes a minute",
+        $"{JobBacklog.Members} members of a share group work on {JobBacklog.Partitions} partitions, and one job in {SlowEvery:N0} takes a minute",
         FlushTier.PageCache,
         [new("jobs/s")]
     )
 {
-    private const int Members = 4,
-        Partitions = 4,
-        SlowEvery = 10_000,
-        RecordBytes = 100,
-        BatchBytes = 8 * 1024;
+    private const int SlowEvery = 10_000;
 
     public override bool IsDefault => false;
 
+    public override WarmupLoad WarmUp => ShareCell.AcceptAllAsync;
+
     public override async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale)
     {
-        await using TestTopic topic = await TestTopic.CreateAsync(broker, Name, Partitions);
-        var ledger = new PartitionLedger(Partitions);
-        await Filling.WriteAsync(topic, BatchTemplate.OfBytes(BatchBytes, RecordBytes), ledger, scale.SmallBytes / 2);
-        await using KafkaClient client = KafkaClient.Create(broker.Bootstrap);
-        string group = $"{Name}-{topic.Id}";
-        await client.Admin.Configs.AlterAsync(
-            new ConfigResource(ConfigResourceType.Group, group),
-            [new ConfigChange("share.auto.offset.reset", ConfigOperation.Set, "earliest")]
-        );
-        var run = new Run(ledger.Total, scale.CheckpointTime);
-        using var ended = new CancellationTokenSource(Limits.StockRun);
-        await Task.WhenAll(Enumerable.Range(0, Members).Select(_ => WorkAsync(client, group, topic.Name, run, ended.Token)));
+        await using JobBacklog backlog = await JobBacklog.CreateAsync(broker, scale.SmallBytes / 2);
+        var run = new Run(backlog.Jobs, scale.CheckpointTime);
+        await backlog.WorkAsync(AcknowledgementMode.Explicit, (consumer, ended) => WorkAsync(consumer, run, ended));
         return [run.PerSecond];
     }
 
     // A member keeps its slow jobs locked while it goes on with others, as one with parallel handlers does.
-    private static async Task WorkAsync(KafkaClient client, string group, string topic, Run run, CancellationToken ended)
+    private static async Task WorkAsync(ShareConsumer consumer, Run run, CancellationToken ended)
     {
-        var options = new ShareConsumerOptions
-        {
-            GroupId = group,
-            AcknowledgementMode = AcknowledgementMode.Explicit,
-            RenewAcrossPolls = true,
-        };
-        await using var consumer = new ShareConsumer(client, options);
-        consumer.Subscribe([topic]);
         Queue<(SharedRecord Job, long Began)> slow = new();
         while (!run.IsOver)
         {
