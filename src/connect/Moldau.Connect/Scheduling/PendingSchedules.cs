@@ -2,82 +2,106 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Connect.Scheduling;
 
-/// <summary>Knows which offsets of a partition are pending schedules, in 16 bytes each, and which ids they have. Not thread-safe.</summary>
+/// <summary>Holds the pending schedules of a partition without their records: 24 bytes for each, and 36 for an id. Not thread-safe.</summary>
 internal sealed class PendingSchedules
 {
-    /// <summary>The number of finished entries that are not worth removing.</summary>
+    /// <summary>The entries of a page. A removal moves those behind it, and growth copies only the last page.</summary>
+    private const int PageEntries = 1024;
+
+    /// <summary>The number of ids without a schedule that are not worth removing.</summary>
     private const int Slack = 1024;
 
-    private readonly List<Entry> entries = [];
-    private readonly Dictionary<ScheduleId, long> offsets = [];
-    private int first;
+    // Ordered by offset. No page is empty.
+    private readonly List<List<Entry>> pages = [];
+    private readonly ScheduleIds ids = new();
 
     public int Count { get; private set; }
 
     /// <summary>Gets the lowest offset; null if there is none.</summary>
-    public long? FirstOffset => first < entries.Count ? entries[first].Offset : null;
+    public long? FirstOffset => pages is [[var first, ..], ..] ? first.Turn.Offset : null;
 
     /// <summary>Adds a schedule whose offset is higher than all before.</summary>
-    /// <param name="offset">The offset.</param>
+    /// <param name="turn">Its time and offset.</param>
+    /// <param name="bytes">The size of its record.</param>
     /// <param name="id">The id, which no pending schedule has; null for none.</param>
     /// <param name="waitMs">The time from its timestamp until it is due, for which retention has to keep it.</param>
     /// <param name="isBlocked">Whether its target would refuse it.</param>
-    public void Add(long offset, ScheduleId? id, long waitMs, bool isBlocked)
+    public void Add(ScheduleTurn turn, int bytes, ScheduleId? id, long waitMs, bool isBlocked)
     {
-        entries.Add(new Entry(offset, int.CreateSaturating(waitMs / 1000), isBlocked) { IsPending = true });
+        if (pages is [] or [.., { Count: PageEntries }])
+            pages.Add([]);
+        pages[^1].Add(new Entry(turn, bytes, isBlocked ? Entry.Blocked : int.CreateSaturating(Math.Max(0, waitMs) / 1000)));
         Count++;
         if (id is { } known)
-            offsets[known] = offset;
+            ids.Add(known, turn.Offset);
     }
 
-    public bool Contains(long offset) => IndexOf(offset) is >= 0 and var index && entries[index].IsPending;
+    public bool Contains(long offset) => Find(offset) is not null;
 
     /// <summary>Removes the schedule with an id, and returns whether there was one.</summary>
-    public bool Remove(ScheduleId id) => offsets.Remove(id, out long offset) && Remove(offset);
+    public bool Remove(ScheduleId id) => ids.Remove(id) is { } offset && Remove(offset);
 
     /// <summary>Removes the schedule at an offset, and returns whether there was one.</summary>
     public bool Remove(long offset)
     {
-        int index = IndexOf(offset);
-        if (index < 0 || !entries[index].IsPending)
+        if (Find(offset) is not var (number, index))
             return false;
-        entries[index] = entries[index] with { IsPending = false };
+        List<Entry> page = pages[number];
+        page.RemoveAt(index);
         Count--;
-        if (entries.Count > 2 * Count + Slack)
+        if (page.Count == 0)
+            pages.RemoveAt(number);
+        else if (page.Count < page.Capacity / 4)
+            page.Capacity /= 2;
+        // A schedule that was deleted from its topic is removed without its id.
+        if (ids.Count > 2 * Count + Slack)
+            ids.Retain(Contains);
+        return true;
+    }
+
+    /// <summary>Returns the schedules that are due after a time, with the sizes of their records.</summary>
+    public IEnumerable<(ScheduleTurn Turn, int Bytes)> DueAfter(long atMs)
+    {
+        foreach (List<Entry> page in pages)
         {
-            entries.RemoveAll(static entry => !entry.IsPending);
-            first = 0;
-            // A schedule that was deleted from its topic is removed without its id.
-            foreach ((ScheduleId id, long at) in offsets)
+            foreach (Entry entry in page)
             {
-                if (IndexOf(at) < 0)
-                    offsets.Remove(id);
+                if (entry.Turn.AtMs > atMs)
+                    yield return (entry.Turn, entry.Bytes);
             }
         }
-
-        while (first < entries.Count && !entries[first].IsPending)
-            first++;
-        return true;
     }
 
     /// <summary>Returns the number of schedules that are blocked, or wait for longer than a topic keeps them.</summary>
     public int CountEndangered(long retentionMs)
     {
         int count = 0;
-        foreach (ref readonly Entry entry in CollectionsMarshal.AsSpan(entries))
-            count += entry.IsPending && (entry.IsBlocked || entry.WaitSeconds * 1000L > retentionMs) ? 1 : 0;
+        foreach (List<Entry> page in pages)
+        {
+            foreach (ref readonly Entry entry in CollectionsMarshal.AsSpan(page))
+                count += entry.WaitSeconds == Entry.Blocked || entry.WaitSeconds * 1000L > retentionMs ? 1 : 0;
+        }
+
         return count;
     }
 
-    private int IndexOf(long offset) => CollectionsMarshal.AsSpan(entries).BinarySearch(new AtOffset(offset));
-
-    private readonly record struct Entry(long Offset, int WaitSeconds, bool IsBlocked)
+    private (int Page, int Index)? Find(long offset)
     {
-        public bool IsPending { get; init; }
+        var wanted = new AtOffset(offset);
+        int page = CollectionsMarshal.AsSpan(pages).BinarySearch(wanted);
+        return page >= 0 && CollectionsMarshal.AsSpan(pages[page]).BinarySearch(wanted) is >= 0 and var index ? (page, index) : null;
     }
 
-    private readonly struct AtOffset(long offset) : IComparable<Entry>
+    private readonly record struct Entry(ScheduleTurn Turn, int Bytes, int WaitSeconds)
     {
-        public int CompareTo(Entry other) => offset.CompareTo(other.Offset);
+        /// <summary>Stands for the wait of a schedule that is endangered whatever the retention. A flag would add 8 bytes.</summary>
+        public const int Blocked = -1;
+    }
+
+    private readonly struct AtOffset(long offset) : IComparable<Entry>, IComparable<List<Entry>>
+    {
+        public int CompareTo(Entry other) => offset.CompareTo(other.Turn.Offset);
+
+        public int CompareTo(List<Entry>? other) => CompareTo(other![0]) < 0 ? -1 : Math.Max(0, CompareTo(other[^1]));
     }
 }

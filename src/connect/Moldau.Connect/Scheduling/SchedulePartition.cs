@@ -151,7 +151,8 @@ internal sealed class SchedulePartition
     private string? Add(in ScheduleRecord record, in ScheduleHeaders schedule)
     {
         string? danger = output.Rules.FindObstacle(schedule, record) ?? output.Rules.FindKeyProblem(schedule, record);
-        pending.Add(record.Offset, schedule.Id, WaitMsOf(record, schedule), isBlocked: danger is not null);
+        var turn = new ScheduleTurn(schedule.AtMs, record.Offset);
+        pending.Add(turn, record.Bytes, schedule.Id, WaitMsOf(record, schedule), isBlocked: danger is not null);
         return danger;
     }
 

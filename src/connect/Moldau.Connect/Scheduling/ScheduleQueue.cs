@@ -15,6 +15,7 @@ internal sealed record HeldSchedule(ScheduleTurn Turn, byte[]? Packed, int Bytes
 /// Orders the pending schedules of a partition by their turns. Only the next ones are held with their records; the others stay in their
 /// topic, and are loaded shortly before they are due. Schedules that are no longer pending are skipped. Not thread-safe.
 /// </summary>
+/// <remarks>Schedules beyond a horizon of one to two minutes are not ordered, and take no memory here. They are looked up when it moves.</remarks>
 /// <param name="pending">The pending schedules.</param>
 /// <param name="budget">The memory for records. One record is held whatever its size.</param>
 internal sealed class ScheduleQueue(PendingSchedules pending, long budget)
@@ -31,18 +32,22 @@ internal sealed class ScheduleQueue(PendingSchedules pending, long budget)
     private PriorityQueue<int, ScheduleTurn> stored = new();
     private ScheduleTurn? firstLoading;
     private long heldBytes;
+    private long horizonMs;
+
+    // The time of the first schedule beyond the horizon, which may have been replaced since.
+    private long firstDistantMs = long.MaxValue;
 
     /// <summary>Gets the time of the next schedule; <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextAtMs =>
         Math.Min(
-            FirstHeld()?.Turn.AtMs ?? long.MaxValue,
+            FirstHeld()?.Turn.AtMs ?? firstDistantMs,
             Math.Min(FirstStored()?.AtMs ?? long.MaxValue, firstLoading?.AtMs ?? long.MaxValue)
         );
 
     /// <summary>Adds a schedule, and holds its record if it is among the next ones.</summary>
     public void Add(ScheduleTurn turn, in ScheduleRecord record, long nowMs)
     {
-        if (turn.AtMs <= nowMs + AheadMs && IsBeforeStored(turn))
+        if (turn.AtMs <= Math.Min(nowMs + AheadMs, horizonMs) && IsBeforeStored(turn))
             Hold(HeldSchedule.Of(turn, record));
         else
             Store(turn, record.Bytes);
@@ -51,6 +56,12 @@ internal sealed class ScheduleQueue(PendingSchedules pending, long budget)
     /// <summary>Adds a schedule without holding its record.</summary>
     public void Store(ScheduleTurn turn, int bytes)
     {
+        if (turn.AtMs > horizonMs)
+        {
+            firstDistantMs = Math.Min(firstDistantMs, turn.AtMs);
+            return;
+        }
+
         stored.Enqueue(bytes, turn);
         if (stored.Count > 2 * pending.Count + Slack)
             stored = new(stored.UnorderedItems.Where(each => pending.Contains(each.Priority.Offset)));
@@ -73,6 +84,8 @@ internal sealed class ScheduleQueue(PendingSchedules pending, long budget)
     /// <summary>Returns the schedules whose records have to be read now, by offset; none if that can wait.</summary>
     public ScheduleTurn[] BeginLoad(long nowMs)
     {
+        if (horizonMs < nowMs + AheadMs)
+            MoveHorizon(nowMs + 2 * AheadMs);
         if (FirstStored() is not { } first || first.AtMs > nowMs + AheadMs / 2)
             return [];
         bool isNext = FirstHeld()?.Turn.IsAfter(first) != false;
@@ -102,6 +115,17 @@ internal sealed class ScheduleQueue(PendingSchedules pending, long budget)
             else
                 Store(schedule.Turn, schedule.Bytes);
         }
+    }
+
+    private void MoveHorizon(long toMs)
+    {
+        long fromMs = horizonMs;
+        horizonMs = toMs;
+        if (firstDistantMs > toMs)
+            return;
+        firstDistantMs = long.MaxValue;
+        foreach ((ScheduleTurn turn, int bytes) in pending.DueAfter(fromMs))
+            Store(turn, bytes);
     }
 
     private bool IsBeforeStored(ScheduleTurn turn) => FirstStored()?.IsAfter(turn) != false;

@@ -128,7 +128,7 @@ public sealed class SchedulePartitionTests
             }
 
             // Whole seconds, so that many have the same time.
-            times[number] = (nowMs / 1000 + random.Next(-20, 150)) * 1000;
+            times[number] = (nowMs / 1000 + random.Next(-20, 300)) * 1000;
             log.Add(
                 RecordAt(number, new Schedule(Name.Topic, DateTimeOffset.FromUnixTimeMilliseconds(times[number])) { Id = id }.Wrap(record))
             );
