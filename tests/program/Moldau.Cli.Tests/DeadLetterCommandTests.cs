@@ -124,6 +124,32 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task The_dead_letters_of_a_sink_are_listed_and_selected_by_their_connector_and_exception()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1");
+        await WriteLettersAsync([OfSink("a", "row 1 is bad"), OfSink("a", "row 2 is bad"), OfSink("b", "no table")]);
+
+        Assert.Equal(
+            [("connect-a", 2, "DataException: row # is bad"), ("connect-b", 1, "DataException: no table")],
+            (await cli.JsonAsync("dlq", "list", dead))
+                .EnumerateArray()
+                .Select(static each => (Text(each, "group"), each.GetProperty("open").GetInt32(), Text(each, "cause")))
+        );
+        await RunAsync($"dlq redrive {dead} --origin {jobs} --group connect-b");
+        Assert.Equal("no table", Text(Assert.Single(await ReadJobsAsync()), "value"));
+
+        ProducerRecord OfSink(string connector, string message) =>
+            Letter(
+                message,
+                "__connect",
+                jobs,
+                RecordHeader.FromText("__connect.errors.connector.name", connector),
+                RecordHeader.FromText("__connect.errors.exception.class.name", "DataException"),
+                RecordHeader.FromText("__connect.errors.exception.message", message)
+            );
+    }
+
+    [Fact]
     public async Task A_topic_that_was_created_again_does_not_inherit_receipts()
     {
         await RunAsync($"topic create {jobs} --partitions 1");

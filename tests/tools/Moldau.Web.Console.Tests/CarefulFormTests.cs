@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Client.Sharing;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -406,6 +407,33 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
         string page = await Browser.UntilAsync("group?id=workers", "Dead letters in");
 
         Assert.Equal("records?topic=dlq.jobs&q=workers", PageText.LinkTo(page, "Dead letters in dlq.jobs"));
+    }
+
+    [Fact]
+    public async Task A_share_group_shows_how_many_records_wait_for_their_back_off()
+    {
+        string topic = await FillAsync();
+        await Admin.ShareGroups.AlterOffsetsAsync(topic, [new ShareGroupOffset(new TopicPartition(topic, 0), 0)], Cancellation);
+        await Admin.Configs.AlterAsync(
+            new(ConfigResourceType.Group, topic),
+            [
+                new("share.release.backoff.mode", ConfigOperation.Set, "fixed"),
+                new("share.release.backoff.ms", ConfigOperation.Set, "600000"),
+            ],
+            cancellation: Cancellation
+        );
+        await using var consumer = new ShareConsumer(
+            scene.Cluster.Kafka.Client,
+            new() { GroupId = topic, AcknowledgementMode = AcknowledgementMode.Explicit }
+        );
+        consumer.Subscribe([topic]);
+        await foreach (SharedRecord job in consumer.ReadAsync(Cancellation).Take(10))
+            consumer.Acknowledge(job, job.Offset is 2 or 5 or 7 ? Acknowledgement.Release : Acknowledgement.Accept);
+        await consumer.CommitAsync(Cancellation);
+
+        string[] row = Assert.Single(PageText.Rows(await Browser.UntilAsync($"group?id={topic}", "Waiting")), cells => cells[0] == topic);
+
+        Assert.Equal(["0", "2", "3"], row[1..4]);
     }
 
     [Theory]

@@ -57,6 +57,25 @@ public sealed class ReleaseBackoffTests
             }
         );
 
+    [Theory]
+    [InlineData(5)]
+    [InlineData(-5)]
+    public void A_jump_of_the_wall_clock_neither_ends_nor_extends_a_wait(int hours) =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ConfigureAsync(("share.release.backoff.ms", "5000"));
+                await world.ProduceAsync("a");
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                await member.FetchAsync(topic, 5000);
+                await member.AcknowledgeAsync(topic, 0, 0, Release);
+                world.Machine.MoveClock(TimeSpan.FromHours(hours));
+                long jumped = world.Now();
+                Assert.Equal("0-0 x2", ShareMember.Acquired(await member.FetchAsync(topic, 10_000)));
+                Assert.InRange(world.Now() - jumped, 3900, 6100);
+            }
+        );
+
     [Fact]
     public void The_record_of_a_member_that_has_crashed_waits_also_if_no_member_is_left() =>
         Run(

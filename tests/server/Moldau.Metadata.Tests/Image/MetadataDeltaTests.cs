@@ -1,3 +1,4 @@
+using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Metadata.Tests.Control;
 using Moldau.Protocol;
@@ -31,6 +32,24 @@ public sealed class MetadataDeltaTests
             LeaderEpoch = 0,
             PartitionEpoch = 0,
         };
+
+    [Theory]
+    [InlineData(FeatureCatalog.MoldauVersion, FeatureCatalog.MoldauWithPolicies, true)]
+    [InlineData(FeatureCatalog.MoldauVersion, FeatureCatalog.MoldauWithPolicies - 1, false)]
+    [InlineData(FeatureCatalog.ShareVersion, 2, false)]
+    public void Share_ranges_are_joined_only_while_no_broker_of_Kafka_or_an_earlier_release_is_registered(
+        string feature,
+        short level,
+        bool isJoined
+    )
+    {
+        IMessage[] brokers = [Broker(1, FeatureCatalog.MoldauVersion, FeatureCatalog.MoldauWithPolicies), Broker(2, feature, level)];
+        Assert.Equal(isJoined, Image(brokers).Cluster.JoinsShareRanges());
+        Assert.True(Image([.. brokers, new UnregisterBrokerRecord { BrokerId = 2 }]).Cluster.JoinsShareRanges());
+
+        static RegisterBrokerRecord Broker(int id, string feature, short level) =>
+            new() { BrokerId = id, Features = [new() { Name = feature, MaxSupportedVersion = level }] };
+    }
 
     [Fact]
     public void Refuses_records_that_do_not_fit_the_state()

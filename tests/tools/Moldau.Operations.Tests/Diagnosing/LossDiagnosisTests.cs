@@ -261,7 +261,18 @@ public sealed class LossDiagnosisTests(MoldauCli cli) : IAsyncLifetime
             await consumer.CommitAsync(Cancellation);
             return deliveries == 5;
         });
-        await ExpectAsync(Bootstrap, RuleNames.RecordsDropped, ["Share group billing", "offset 0 of orders-0", "5 deliveries"]);
+        (Finding finding, _) = await ExpectAsync(
+            Bootstrap,
+            RuleNames.RecordsDropped,
+            ["Share group billing", "offset 0 of orders-0", "5 deliveries", "no dead letter queue"]
+        );
+
+        (await cli.RunAsync([.. finding.Remedies[1].Command!.Arguments, "--bootstrap", Bootstrap])).Succeeded();
+        await kafka.ProduceAsync(Topic, null, "more poison");
+        await foreach (SharedRecord record in consumer.ReadAsync(Cancellation).Take(1))
+            consumer.Reject(record, "poison");
+        await consumer.CommitAsync(Cancellation);
+        Assert.Equal("more poison", (await kafka.NextAsync("dlq.billing")).Value);
     }
 
     [Fact]
