@@ -5,7 +5,7 @@ namespace Moldau.Connect.Scheduling;
 /// <summary>Holds the pending schedules of a partition without their records: 24 bytes for each, and 36 for an id. Not thread-safe.</summary>
 internal sealed class PendingSchedules
 {
-    /// <summary>The entries of a page. A removal moves those behind it, and growth copies only the last page.</summary>
+    /// <summary>The entries of a page. A removal moves those behind it, and growth copies no other page.</summary>
     private const int PageEntries = 1024;
 
     /// <summary>The number of ids without a schedule that are not worth removing.</summary>
@@ -28,8 +28,10 @@ internal sealed class PendingSchedules
     /// <param name="isBlocked">Whether its target would refuse it.</param>
     public void Add(ScheduleTurn turn, int bytes, ScheduleId? id, long waitMs, bool isBlocked)
     {
-        if (pages is [] or [.., { Count: PageEntries }])
+        if (pages is [])
             pages.Add([]);
+        else if (pages[^1].Count == PageEntries)
+            pages.Add(new List<Entry>(PageEntries));
         pages[^1].Add(new Entry(turn, bytes, isBlocked ? Entry.Blocked : int.CreateSaturating(Math.Max(0, waitMs) / 1000)));
         Count++;
         if (id is { } known)

@@ -129,7 +129,8 @@ internal sealed class ScheduleTask : SourceTask
             AllowTopicCreation = false,
             OffsetReset = OffsetReset.None,
             IsolationLevel = IsolationLevel.ReadCommitted,
-            PollRecordsMax = 5000,
+            // The list of a larger poll would be garbage in the large object heap.
+            PollRecordsMax = 500,
         };
         consumer = new Consumer(client!, options);
         loader = new ScheduleLoader(client!);

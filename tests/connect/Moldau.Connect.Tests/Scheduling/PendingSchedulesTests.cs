@@ -49,7 +49,7 @@ public sealed class PendingSchedulesTests
     }
 
     [Fact]
-    public void A_million_distant_schedules_with_ids_allocate_less_than_110_bytes_each()
+    public void A_million_distant_schedules_with_ids_allocate_less_than_85_bytes_each()
     {
         const int Schedules = 1_000_000;
         var pending = new PendingSchedules();
@@ -63,7 +63,7 @@ public sealed class PendingSchedulesTests
         }
 
         Assert.Empty(queue.BeginLoad(Today));
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Schedules, 0, 110);
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Schedules, 0, 84);
         Assert.Equal(Today + DayMs - (Schedules - 1), queue.NextAtMs);
     }
 }
