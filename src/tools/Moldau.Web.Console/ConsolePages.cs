@@ -84,6 +84,7 @@ internal static class ConsolePages
         new Dictionary<string, Action<Html, PageRequest>>(StringComparer.Ordinal)
         {
             ["/records"] = RecordsPage.WriteForm,
+            ["/record"] = RecordPage.WriteRefusedForm,
             ["/tail"] = TailPage.WriteForm,
             ["/access"] = AccessPage.WriteForm,
             ["/usage"] = UsagePage.WriteForm,

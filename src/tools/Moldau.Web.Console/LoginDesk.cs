@@ -91,7 +91,7 @@ internal sealed class LoginDesk : IAsyncDisposable
                 await TryLogInAsync(request with { Body = await body.ReadAsync(WebLimits.SmallBodyBytes) }, reply, html, LogInAsync);
                 return true;
             case "/login":
-                await ShowAsync(reply, html, new FormFields(request)["next"]);
+                await ShowAsync(reply, html, new FormFields(request));
                 return true;
             case "/logout" when request.Method == "POST":
                 ThrowIfForeign(request);
@@ -170,7 +170,7 @@ internal sealed class LoginDesk : IAsyncDisposable
             (status, problem) = (503, FailureText.Of(e));
         }
 
-        await ShowAsync(reply, html, fields["next"], problem, status);
+        await ShowAsync(reply, html, fields, problem, status);
     }
 
     private async Task<(string Secret, string Next)> LogInAsync(HttpRequest request, FormFields form)
@@ -209,9 +209,9 @@ internal sealed class LoginDesk : IAsyncDisposable
         return (secret, next);
     }
 
-    private Task ShowAsync(HttpReply reply, Html html, string next, string? problem = null, int status = 200)
+    private Task ShowAsync(HttpReply reply, Html html, FormFields fields, string? problem = null, int status = 200)
     {
-        LoginPage.Write(html, Shorten(next, NextInFormMax), ways.TakesPasswords, openId?.Provider, problem);
+        LoginPage.Write(html, Shorten(fields["next"], NextInFormMax), fields["user"], ways.TakesPasswords, openId?.Provider, problem);
         return send(html.Take(), status, reply);
     }
 

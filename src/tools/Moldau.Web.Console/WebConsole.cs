@@ -116,7 +116,7 @@ internal sealed class WebConsole : IAsyncDisposable
     private static void WriteFailure(HttpRequest request, Html html, PageFailure failure, PageRequest? page)
     {
         bool isForm = request.Method == "POST",
-            mayPass = !isForm && failure.Status is 404 or >= 500 && failure.Field is null;
+            mayPass = !isForm && failure.Status is 404 or >= 500;
         Action<Html, PageRequest>? search = page is null ? null : ConsolePages.Searches.GetValueOrDefault(request.Path);
         html.Take();
         html.Mistake = new Mistake(failure.Field, failure.Message);

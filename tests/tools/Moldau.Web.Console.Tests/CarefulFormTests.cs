@@ -9,13 +9,19 @@ using Moldau.Security;
 namespace Moldau.Web.Tests;
 
 /// <summary>Sends forms that could change more than was meant, or something else.</summary>
-public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixture<CarefulFormTests.Scene>
+public abstract class CarefulFormTests(ClusterSource clusters) : IAsyncLifetime
 {
+    private ConsoleCluster cluster = null!;
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private Browser Browser => scene.Cluster.Browser;
+    private Browser Browser => cluster.Browser;
 
-    private AdminClient Admin => scene.Cluster.Kafka.Client.Admin;
+    private AdminClient Admin => cluster.Client.Admin;
+
+    public async ValueTask InitializeAsync() => cluster = await clusters.StartWithRegistryAsync();
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Theory]
     [InlineData("retention.ms", "1h", "retention.ms=3600000 deletes about 6 of the 10 records of")]
@@ -66,40 +72,11 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     public async Task A_size_limit_that_deletes_nothing_does_not_warn_of_unread_records()
     {
         string topic = await FillAsync();
-        await scene.Cluster.CommitAsync(MoldauCli.NewName("behind"), topic, 3);
+        await cluster.CommitAsync(MoldauCli.NewName("behind"), topic, 3);
         (string, string)[] form = [("topic", topic), ("setting", "retention.bytes")];
 
         Assert.Equal(HttpStatusCode.OK, (await Browser.ProposeAsync("set-topic", [.. form, ("value", "10 GB")])).Status);
         Assert.Contains("(7 records)", (await Browser.ProposeAsync("set-topic", [.. form, ("value", "1")])).Page, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("max.partitions=2", "partitions")]
-    [InlineData("min.replicas=2", "replicas")]
-    [InlineData("retention.ms=..1000", "settings")]
-    [InlineData("max.bytes=1000", "settings")]
-    public async Task The_refusal_of_a_policy_stands_beside_the_field_that_violates_it(string policy, string field)
-    {
-        string topic = MoldauCli.NewName("governed");
-        await Admin.Configs.AlterAsync(
-            new(ConfigResourceType.Broker, ""),
-            [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, policy)],
-            validateOnly: false,
-            Cancellation
-        );
-
-        string page = (
-            await Browser.ActAsync(
-                "create-topic",
-                ("name", topic),
-                ("partitions", "3"),
-                ("replicas", "1"),
-                ("settings", "retention.ms=3d retention.bytes=1G")
-            )
-        ).Page;
-
-        Assert.Equal(field, PageText.Mistake(page).Field);
-        Assert.Contains("violates its policy", PageText.Mistake(page).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -148,7 +125,7 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     {
         string topic = await FillAsync(),
             group = MoldauCli.NewName("behind");
-        await scene.Cluster.CommitAsync(group, topic, 3);
+        await cluster.CommitAsync(group, topic, 3);
         await Browser.ActAsync("add-partitions", ("topic", topic), ("partitions", "3"));
         async Task<string> PreviewAsync(string selection) =>
             (await Browser.ActAsync("reset-group", ("id", group), ("to", "beginning"), ("topic", selection))).Page;
@@ -166,7 +143,7 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     {
         string topic = await FillAsync(),
             group = MoldauCli.NewName("behind");
-        await scene.Cluster.CommitAsync(group, topic, 3);
+        await cluster.CommitAsync(group, topic, 3);
         DateTimeOffset time = TimeProvider.System.GetUtcNow().AddHours(-1);
         async Task<(string Reset, string Trim)> ProposeAsync(long number) =>
             (
@@ -187,33 +164,13 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_deleted_config_is_judged_and_read_back_as_the_default_of_its_policy()
-    {
-        string topic = await FillAsync();
-        await Admin.Configs.AlterAsync(
-            new(ConfigResourceType.Broker, ""),
-            [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, "default.retention.ms=3600000")],
-            validateOnly: false,
-            Cancellation
-        );
-        (string, string)[] form = [("topic", topic), ("setting", "retention.ms")];
-        await Browser.ActAsync("set-topic", [.. form, ("value", "30d")]);
-
-        string asked = (await Browser.ProposeAsync("set-topic", form)).Page,
-            done = (await Browser.ActAsync("set-topic", form)).Page;
-
-        Assert.Contains("retention.ms=3600000 deletes about 6 of the 10 records", asked, StringComparison.Ordinal);
-        Assert.Contains("is 3600000, the default of its policy", PageText.Outcome(done), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_record_is_not_copied_if_another_one_has_taken_its_offset()
     {
         string topic = await FillAsync(),
             action = PageText.FormAt(await Browser.PageAsync($"record?topic={topic}&partition=0&offset=0"), "copy-record");
         await Browser.ActAsync("delete-topic", ("topic", topic), ("confirmed", topic));
-        await scene.Cluster.Kafka.CreateTopicAsync(topic);
-        await scene.Cluster.Kafka.ProduceAsync(topic, "1", "another order");
+        await cluster.CreateTopicAsync(topic);
+        await cluster.ProduceAsync(topic, "1", "another order");
 
         (HttpStatusCode status, string page) = await Browser.ActAsync(action, ("target", topic));
 
@@ -245,8 +202,8 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     {
         string topic = await FillAsync(),
             group = MoldauCli.NewName("shipping");
-        await scene.Cluster.CommitAsync(group, topic, 1);
-        await scene.Cluster.CommitAsync(group + end, topic, 2);
+        await cluster.CommitAsync(group, topic, 1);
+        await cluster.CommitAsync(group + end, topic, 2);
 
         string page = await Browser.PageAsync(PageText.LinkTo(await Browser.PageAsync("groups"), group + sign));
         await Browser.ActAsync(PageText.FormAt(page, "delete-group"), ("confirmed", group));
@@ -263,13 +220,13 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
     {
         string topic = await FillAsync(),
             group = MoldauCli.NewName("behind");
-        await scene.Cluster.CommitAsync(group, topic, 3);
+        await cluster.CommitAsync(group, topic, 3);
 
         string page = (await Browser.ActAsync("reset-group", ("id", group), ("to", "2999-01-31 12:00"))).Page;
 
         Assert.Contains("2999-01-31 12:00:00.000 UTC has not come yet", page, StringComparison.Ordinal);
         Assert.Equal([topic, "0", "3", "10", "7", "0"], Assert.Single(PageText.Rows(page)));
-        await scene.Cluster.CommitAsync(group, topic, 4);
+        await cluster.CommitAsync(group, topic, 4);
         Assert.Contains(
             "changed since the preview",
             (await Browser.ActAsync("move-group", ("id", group), ("offsets", PageText.ValueOf(page, "offsets")))).Page,
@@ -408,24 +365,12 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
         Assert.Equal("records?topic=dlq.jobs&q=workers", PageText.LinkTo(page, "Dead letters in dlq.jobs"));
     }
 
-    [Theory]
-    [InlineData("retention.ms=3d", "retention.ms=259200000")]
-    [InlineData("a.ms=7 days b.ms=1 day, c.ms=30 min d.ms=2 h", "a.ms=604800000 b.ms=86400000 c.ms=1800000 d.ms=7200000")]
-    [InlineData("a.ms=1h30m, b.ms=500ms,c.ms=-1 d.ms=10M", "a.ms=5400000 b.ms=500 c.ms=-1 d.ms=10M")]
-    [InlineData("cleanup.policy=compact,delete,segment.bytes=10M,", "cleanup.policy=compact,delete segment.bytes=10485760")]
-    [InlineData("leader.replication.throttled.replicas=0:1,1:2", "leader.replication.throttled.replicas=0:1,1:2")]
-    public void Configs_have_lists_and_units(string typed, string parsed) =>
-        Assert.Equal(
-            parsed,
-            string.Join(' ', KeyValueParser.ParseConfigs("", KeyValueParser.Split(typed)).Select(static each => $"{each.Key}={each.Value}"))
-        );
-
     // Ten records with three keys, of which the first six are two hours old.
     private async Task<string> FillAsync()
     {
         string topic = MoldauCli.NewName("orders");
-        await scene.Cluster.Kafka.CreateTopicAsync(topic);
-        await using var producer = new Producer(scene.Cluster.Kafka.Client);
+        await cluster.CreateTopicAsync(topic);
+        await using var producer = new Producer(cluster.Client);
         for (int i = 0; i < 10; i++)
         {
             DateTimeOffset time = TimeProvider.System.GetUtcNow().AddHours(i < 6 ? -2 : 0);
@@ -438,13 +383,60 @@ public sealed class CarefulFormTests(CarefulFormTests.Scene scene) : IClassFixtu
         return topic;
     }
 
-    /// <summary>Runs one cluster for all tests of the class.</summary>
-    public sealed class Scene : IAsyncLifetime
+    /// <summary>Adds the tests of topic policies, which Apache Kafka lacks.</summary>
+    public sealed class OnMoldau() : CarefulFormTests(new NewMoldau())
     {
-        internal ConsoleCluster Cluster { get; private set; } = null!;
+        [Theory]
+        [InlineData("max.partitions=2", "partitions")]
+        [InlineData("min.replicas=2", "replicas")]
+        [InlineData("retention.ms=..1000", "settings")]
+        [InlineData("max.bytes=1000", "settings")]
+        public async Task The_refusal_of_a_policy_stands_beside_the_field_that_violates_it(string policy, string field)
+        {
+            string topic = MoldauCli.NewName("governed");
+            await Admin.Configs.AlterAsync(
+                new(ConfigResourceType.Broker, ""),
+                [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, policy)],
+                validateOnly: false,
+                Cancellation
+            );
 
-        public async ValueTask InitializeAsync() => Cluster = await ConsoleCluster.StartWithEverythingAsync(new ConsoleOptions());
+            string page = (
+                await Browser.ActAsync(
+                    "create-topic",
+                    ("name", topic),
+                    ("partitions", "3"),
+                    ("replicas", "1"),
+                    ("settings", "retention.ms=3d retention.bytes=1G")
+                )
+            ).Page;
 
-        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+            Assert.Equal(field, PageText.Mistake(page).Field);
+            Assert.Contains("violates its policy", PageText.Mistake(page).Message, StringComparison.Ordinal);
+        }
+
+        [Fact]
+        public async Task A_deleted_config_is_judged_and_read_back_as_the_default_of_its_policy()
+        {
+            string topic = await FillAsync();
+            await Admin.Configs.AlterAsync(
+                new(ConfigResourceType.Broker, ""),
+                [new($"moldau.topic.policy.{topic}", ConfigOperation.Set, "default.retention.ms=3600000")],
+                validateOnly: false,
+                Cancellation
+            );
+            (string, string)[] form = [("topic", topic), ("setting", "retention.ms")];
+            await Browser.ActAsync("set-topic", [.. form, ("value", "30d")]);
+
+            string asked = (await Browser.ProposeAsync("set-topic", form)).Page,
+                done = (await Browser.ActAsync("set-topic", form)).Page;
+
+            Assert.Contains("retention.ms=3600000 deletes about 6 of the 10 records", asked, StringComparison.Ordinal);
+            Assert.Contains("is 3600000, the default of its policy", PageText.Outcome(done), StringComparison.Ordinal);
+        }
     }
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : CarefulFormTests(kafka);
 }

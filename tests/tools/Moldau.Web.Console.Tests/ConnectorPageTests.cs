@@ -15,7 +15,7 @@ public sealed class ConnectorPageTests
     [Fact]
     public async Task A_failed_task_is_shown_with_its_root_cause_and_the_lag_of_its_sink()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = new JavaWorker().Open() });
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(options: new() { Connect = new JavaWorker().Open() });
         await cluster.Kafka.ProduceAsync("orders", "1", "an order");
         await cluster.CommitAsync($"connect-{JavaWorker.Name}", "orders", 0);
         const string Cause = "ConnectException: Exiting Caused by: [hidden] is refused";
@@ -39,28 +39,11 @@ public sealed class ConnectorPageTests
             ["cause"] = $"{JavaWorker.Password} is refused",
         };
         var worker = new JavaWorker { TaskState = "RUNNING", Tables = new JsonArray(table) };
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = worker.Open() });
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(options: new() { Connect = worker.Open() });
 
         string page = await cluster.Browser.PageAsync(Address);
 
         Assert.Equal(["public.orders", "incomplete", "[hidden] is refused"], PageText.Rows(page)[2]);
-    }
-
-    [Fact]
-    public async Task The_overview_is_not_healthy_while_a_connector_has_failed_or_its_worker_is_down()
-    {
-        var worker = new JavaWorker();
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(options: new() { Connect = worker.Open() });
-
-        string page = PageText.Of(await cluster.Browser.PageAsync(""));
-        Assert.Contains("The cluster needs attention", page, StringComparison.Ordinal);
-        Assert.Contains($"Connector {JavaWorker.Name} has failed", page, StringComparison.Ordinal);
-        Assert.DoesNotContain(JavaWorker.Password, page, StringComparison.Ordinal);
-
-        worker.TaskState = "RUNNING";
-        Assert.Contains("The cluster is healthy", await cluster.Browser.PageAsync(""), StringComparison.Ordinal);
-        worker.IsDown = true;
-        Assert.Matches("(?s)needs attention.*The state of the connectors is unknown", await cluster.Browser.PageAsync(""));
     }
 
     [Fact]

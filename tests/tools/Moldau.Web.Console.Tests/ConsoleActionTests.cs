@@ -1,35 +1,20 @@
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Consuming;
 using Moldau.Processes;
-using Moldau.Runtime;
 
 namespace Moldau.Web.Tests;
 
 /// <summary>Changes a cluster through the forms of the web console.</summary>
-public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
+public abstract class ConsoleActionTests(ClusterSource clusters) : IAsyncLifetime
 {
-    private WebConsole console = null!;
-    private Browser browser = null!;
+    private ConsoleCluster cluster = null!;
 
-    public ValueTask InitializeAsync()
-    {
-        console = new WebConsole(
-            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
-            ClientOptions.For(cli.Bootstrap),
-            TimeProvider.System,
-            NullLogger.Instance
-        );
-        browser = new Browser(console.Url);
-        return ValueTask.CompletedTask;
-    }
+    private Browser Browser => cluster.Browser;
 
-    public async ValueTask DisposeAsync()
-    {
-        browser.Dispose();
-        await console.DisposeAsync();
-    }
+    public async ValueTask InitializeAsync() => cluster = await clusters.StartAsync();
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Fact]
     public async Task A_topic_is_created_changed_and_deleted()
@@ -60,7 +45,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             }
         )
         {
-            (HttpStatusCode status, string refused) = await browser.ActAsync(action, ("topic", topic), ("value", "1"), (name, value));
+            (HttpStatusCode status, string refused) = await Browser.ActAsync(action, ("topic", topic), ("value", "1"), (name, value));
             Assert.True((int)status >= 400, $"{action}: {status}");
             Assert.Contains("This was not done", refused, StringComparison.Ordinal);
         }
@@ -77,7 +62,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("input");
         await DoneAsync("create-topic", ("name", topic), ("partitions", "2"));
-        Assert.Equal(expected, (await browser.ActAsync(action, ("topic", topic), ("value", "abc"), (field, text ?? topic))).Status);
+        Assert.Equal(expected, (await Browser.ActAsync(action, ("topic", topic), ("value", "abc"), (field, text ?? topic))).Status);
     }
 
     [Theory]
@@ -93,7 +78,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         string topic = MoldauCli.NewName("read");
         await DoneAsync("create-topic", ("name", topic), ("partitions", "1"));
         await DoneAsync("write-record", ("topic", topic), ("value", "unread"));
-        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using KafkaClient client = KafkaClient.Create(cluster.Bootstrap);
         await client.Admin.Groups.AlterOffsetsAsync(
             MoldauCli.NewName("behind"),
             [new(new(topic, 0), 0)],
@@ -113,7 +98,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         // A change would end the warning, or make the second attempt fail.
         for (int attempt = 0; attempt < 2; attempt++)
         {
-            (HttpStatusCode status, string page) = await browser.ProposeAsync(action, fields);
+            (HttpStatusCode status, string page) = await Browser.ProposeAsync(action, fields);
             Assert.Equal(HttpStatusCode.Conflict, status);
             Assert.Contains(warning, page, StringComparison.Ordinal);
         }
@@ -124,7 +109,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     [Fact]
     public async Task A_form_for_a_missing_topic_says_so_in_words()
     {
-        (HttpStatusCode status, string page) = await browser.ActAsync("add-partitions", ("topic", "no-such-topic"), ("partitions", "2"));
+        (HttpStatusCode status, string page) = await Browser.ActAsync("add-partitions", ("topic", "no-such-topic"), ("partitions", "2"));
         Assert.Equal(HttpStatusCode.NotFound, status);
         Assert.Contains("There is no topic 'no-such-topic'", PageText.Of(page), StringComparison.Ordinal);
     }
@@ -134,7 +119,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("orders"),
             letters = MoldauCli.NewName("letters");
-        (await cli.RunAsync("topic", "create", topic, letters)).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic, letters)).Succeeded();
         string page = await DoneAsync(
             "write-record",
             ("topic", letters),
@@ -148,7 +133,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         string copy = await DoneAsync("copy-record", ("topic", letters), ("partition", "0"), ("offset", "0"), ("target", topic));
         Assert.Contains("<dt>origin</dt>", copy, StringComparison.Ordinal);
         Assert.DoesNotContain("no stock", copy, StringComparison.Ordinal);
-        (_, string again) = await browser.ActAsync(
+        (_, string again) = await Browser.ActAsync(
             "copy-record",
             ("topic", letters),
             ("partition", "0"),
@@ -156,10 +141,10 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             ("target", topic)
         );
         Assert.Contains("This dead letter was sent back at", again, StringComparison.Ordinal);
-        (_, string returned) = await browser.OpenAsync($"record?topic={letters}&partition=0&offset=0");
+        (_, string returned) = await Browser.OpenAsync($"record?topic={letters}&partition=0&offset=0");
         Assert.Contains("<p>It was sent back at ", returned, StringComparison.Ordinal);
         Assert.DoesNotContain("<h2>Redrive</h2>", returned, StringComparison.Ordinal);
-        Finished read = (await cli.RunAsync("consume", topic, "--from", "beginning", "--max", "1", "--json")).Succeeded();
+        Finished read = (await cluster.RunAsync("consume", topic, "--from", "beginning", "--max", "1", "--json")).Succeeded();
         Assert.Contains(
             "first\\nsecond & <third>",
             read.Output.Replace("\\u0026", "&").Replace("\\u003C", "<").Replace("\\u003E", ">"),
@@ -174,7 +159,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("orders"),
             letters = MoldauCli.NewName("letters");
-        (await cli.RunAsync("topic", "create", topic, letters)).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic, letters)).Succeeded();
         string page = await DoneAsync(
             "write-record",
             ("topic", letters),
@@ -188,7 +173,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         Assert.DoesNotContain("copy-record", page, StringComparison.Ordinal);
         foreach (string target in new[] { topic, letters })
         {
-            (HttpStatusCode status, string refused) = await browser.ActAsync(
+            (HttpStatusCode status, string refused) = await Browser.ActAsync(
                 "copy-record",
                 ("topic", letters),
                 ("partition", "0"),
@@ -199,7 +184,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             Assert.Contains(refusal, refused, StringComparison.Ordinal);
         }
 
-        Assert.Empty((await cli.RunAsync("consume", topic, "--from", "beginning", "--exit-at-end", "--json")).Succeeded().Output);
+        Assert.Empty((await cluster.RunAsync("consume", topic, "--from", "beginning", "--exit-at-end", "--json")).Succeeded().Output);
     }
 
     [Fact]
@@ -207,13 +192,13 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("moved"),
             group = MoldauCli.NewName("group");
-        (await cli.RunWithInputAsync("1\n2\n3\n", "produce", topic)).Succeeded();
-        (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--exit-at-end")).Succeeded();
-        string preview = await browser.PageAsync($"offsets?id={group}&to=1");
+        (await cluster.RunWithInputAsync("1\n2\n3\n", "produce", topic)).Succeeded();
+        (await cluster.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--exit-at-end")).Succeeded();
+        string preview = await Browser.PageAsync($"offsets?id={group}&to=1");
         Assert.Contains($"value=\"{topic}:0:1:3\"", preview, StringComparison.Ordinal);
-        Assert.Contains(">3</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
+        Assert.Contains(">3</td>", await Browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
         Assert.Contains(">2</td>", await DoneAsync("move-group", ("id", group), ("offsets", $"{topic}:0:1:3")), StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.BadRequest, (await browser.OpenAsync($"offsets?id={group}&to=9")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await Browser.OpenAsync($"offsets?id={group}&to=9")).Status);
         Assert.DoesNotContain(group, PageText.Names(await DoneAsync("delete-group", ("id", group), ("confirmed", group))));
     }
 
@@ -226,21 +211,50 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
         await DoneAsync("write-record", ("topic", topic), ("value", "1"));
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(TimeSpan.FromMinutes(1));
-        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using KafkaClient client = KafkaClient.Create(cluster.Bootstrap);
         await using var consumer = new Consumer(client, new ConsumerOptions { GroupId = group, OffsetReset = OffsetReset.Earliest });
         consumer.Subscribe([topic]);
         while ((await consumer.PollAsync(TimeSpan.FromSeconds(1), deadline.Token)).Count == 0)
             deadline.Token.ThrowIfCancellationRequested();
-        Assert.Contains($">{topic}: 0, 1</td>", await browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
-        (HttpStatusCode status, string page) = await browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0:0"));
+        Assert.Contains($">{topic}: 0, 1</td>", await Browser.PageAsync($"group?id={group}"), StringComparison.Ordinal);
+        (HttpStatusCode status, string page) = await Browser.ActAsync("move-group", ("id", group), ("offsets", $"{topic}:0:0:0"));
         Assert.Equal(HttpStatusCode.Conflict, status);
         Assert.Contains("has members", page, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_redrive_warns_of_other_groups_as_its_command_does()
+    {
+        await cluster.CreateTopicAsync("orders");
+        await cluster.CreateTopicAsync("letters");
+        foreach (string group in (string[])["billing", "shipping"])
+            await cluster.CommitAsync(group, "orders", 0);
+        string headers = "__dlq.errors.topic: orders\n__dlq.errors.partition: 0\n__dlq.errors.group: billing",
+            form = PageText.FormAt(
+                await DoneAsync("write-record", ("topic", "letters"), ("value", "1"), ("headers", headers)),
+                "copy-record"
+            );
+
+        (HttpStatusCode status, string page) = await Browser.ProposeAsync(form, ("target", "orders"));
+        Finished command = (await cluster.RunAsync("dlq", "redrive", "letters", "--dry-run")).Succeeded();
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        foreach (string output in (string[])[PageText.Of(page), command.Errors])
+            Assert.Matches("shipping'? reads orders too, and will see these records a second time", output);
+        Assert.Empty(await cluster.ReadAllAsync("orders"));
+        Assert.Contains("written to orders-0, at offset 0", await DoneAsync(form, ("target", "orders")), StringComparison.Ordinal);
+    }
+
     private async Task<string> DoneAsync(string action, params (string, string)[] fields)
     {
-        (HttpStatusCode status, string page) = await browser.ActAsync(action, fields);
+        (HttpStatusCode status, string page) = await Browser.ActAsync(action, fields);
         Assert.True(status == HttpStatusCode.OK, $"{action}: {status}\n{page}");
         return page;
     }
+
+    public sealed class OnMoldau() : ConsoleActionTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : ConsoleActionTests(kafka);
 }

@@ -52,4 +52,24 @@ public sealed class ConsoleOptionTests(MoldauCli cli)
         Finished run = await cli.RunAsync("console", "--listen", $"{FreePorts.NextPair()}", option, value);
         Assert.Equal((2, ""), (run.ExitCode, run.Output));
     }
+
+    [Fact]
+    public void The_console_has_each_colour_that_the_configuration_accepts()
+    {
+        string row = File.ReadLines(Path.Combine(RepositoryFolder.Root, "docs/reference/configuration.md"))
+            .Single(static line => line.StartsWith("| `moldau.console.color`", StringComparison.Ordinal));
+        Assert.Contains($"[{string.Join(", ", ConsoleAssets.Colors)}]", row, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_serves_the_console_to_its_machine_only()
+    {
+        int port = FreePorts.NextPair();
+        string[] start = ["start", "--data", cli.PathOf(MoldauCli.NewName("console")), "--listen", $"127.0.0.1:{FreePorts.NextPair()}"];
+        Finished refused = await cli.RunAsync([.. start, "--console", $"0.0.0.0:{port}"]);
+        Assert.Equal(3, refused.ExitCode);
+        Assert.Contains("moldau.console.listener", refused.Errors, StringComparison.Ordinal);
+        Finished served = await cli.InterruptAsync("Stop it with", [.. start, "--console", $"{port}"]);
+        Assert.Contains($"http://127.0.0.1:{port}/", served.Output, StringComparison.Ordinal);
+    }
 }

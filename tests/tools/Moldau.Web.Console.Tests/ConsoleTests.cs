@@ -2,43 +2,32 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Producing;
-using Moldau.Processes;
 using Moldau.Protocol.Batches;
-using Moldau.Runtime;
-using Moldau.Web.Markup;
-using Moldau.Web.Pages;
 
 namespace Moldau.Web.Tests;
 
 /// <summary>Reads the pages of the web console as a browser does.</summary>
-public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
+public abstract partial class ConsoleTests(ClusterSource clusters) : IAsyncLifetime
 {
     private const string Hostile = "<script>alert(\"1\")</script>&'";
 
     private readonly HttpClient browser = new();
-    private WebConsole console = null!;
+    private ConsoleCluster cluster = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public ValueTask InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
-        console = new WebConsole(
-            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
-            ClientOptions.For(cli.Bootstrap),
-            TimeProvider.System,
-            NullLogger.Instance
-        );
-        browser.BaseAddress = new Uri(console.Url);
-        return ValueTask.CompletedTask;
+        cluster = await clusters.StartAsync();
+        browser.BaseAddress = new Uri(cluster.Url);
     }
 
     public async ValueTask DisposeAsync()
     {
         browser.Dispose();
-        await console.DisposeAsync();
+        await cluster.DisposeAsync();
     }
 
     [Fact]
@@ -46,7 +35,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         string page = await PageAsync("");
         Assert.Contains("The cluster is healthy.", page, StringComparison.Ordinal);
-        Assert.Contains(cli.Bootstrap, page, StringComparison.Ordinal);
+        Assert.Contains(cluster.Bootstrap, page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -54,7 +43,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("hostile");
         (
-            await cli.RunWithInputAsync($$"""{"id":9223372036854775807,"text":"{{Hostile.Replace("\"", "")}}"}""", "produce", topic)
+            await cluster.RunWithInputAsync($$"""{"id":9223372036854775807,"text":"{{Hostile.Replace("\"", "")}}"}""", "produce", topic)
         ).Succeeded();
         foreach (string address in new[] { $"records?topic={topic}", $"record?topic={topic}&partition=0&offset=0" })
         {
@@ -88,7 +77,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         const int Records = 400;
         string topic = MoldauCli.NewName("pages");
-        (await cli.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
         await ProduceAsync(topic, Records);
         foreach (string filter in new[] { "", "&q=EVEN" })
         {
@@ -111,7 +100,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     public async Task Selected_records_are_saved_as_lines_of_JSON(string selection, int count)
     {
         string topic = MoldauCli.NewName("export");
-        (await cli.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
         await ProduceAsync(topic, 3000, static i => i % 3);
         string[] lines = (await browser.GetStringAsync($"export?topic={topic}{selection}", Cancellation)).Split(
             '\n',
@@ -135,7 +124,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     public async Task A_search_finds_one_record_among_many_batches_without_it(string address)
     {
         string topic = MoldauCli.NewName("rare");
-        (await cli.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
         await ProduceAsync(topic, 30_000, static i => i % 3);
         string found = await browser.GetStringAsync($"{address}&topic={topic}&q=D%2012345%20", Cancellation);
         Assert.Equal("record 12345 odd", Assert.Single<Match>(Listed().Matches(found)).Value);
@@ -178,7 +167,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("value");
         byte[] value = [.. Enumerable.Range(0, 100_000).Select(static i => (byte)(i * 7))];
-        await using (KafkaClient client = KafkaClient.Create(cli.Bootstrap))
+        await using (KafkaClient client = KafkaClient.Create(cluster.Bootstrap))
         await using (var producer = new Producer(client))
             await producer.ProduceAsync(new ProducerRecord(topic, value) { Partition = 0 }, Cancellation);
         using HttpResponseMessage answer = await browser.GetAsync($"value?topic={topic}&partition=0&offset=0", Cancellation);
@@ -196,7 +185,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
             text = Encoding.UTF8.GetBytes(new string('h', 70_000)),
             binary = [.. Enumerable.Range(0, 2000).Select(static i => (byte)i)];
         RecordHeader[] headers = [new(Hostile, "short"u8.ToArray()), new(Hostile, text), new(Hostile, binary)];
-        await using (KafkaClient client = KafkaClient.Create(cli.Bootstrap))
+        await using (KafkaClient client = KafkaClient.Create(cluster.Bootstrap))
         await using (var producer = new Producer(client))
             await producer.ProduceAsync(
                 new ProducerRecord(topic, key, NullableBytes.Null) { Partition = 0, Headers = headers },
@@ -225,21 +214,10 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     public async Task The_explanation_of_a_setting_is_text_on_the_page()
     {
         string topic = MoldauCli.NewName("explained");
-        (await cli.RunAsync("topic", "create", topic)).Succeeded();
+        (await cluster.RunAsync("topic", "create", topic)).Succeeded();
         string page = await PageAsync($"topic?name={topic}");
-        Assert.Matches("<dt>retention.ms</dt><dd>[^<]+</dd><dd class=\"hint\">Age in milliseconds", page);
+        Assert.Matches("<dt>retention.ms</dt><dd>[^<]+</dd><dd class=\"hint\">[A-Z][^<]+ (milliseconds|time)", page);
         Assert.DoesNotContain(" title=", page, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("Either `delete` or `a<b`.", "Either <code>delete</code> or <code>a&lt;b</code>.")]
-    [InlineData("See <a href=\"#x\">this</a>.<p>Or <code>-1</code>.", "See this. Or <code>-1</code>.")]
-    [InlineData("<script>", "&lt;script&gt;")]
-    public void An_explanation_has_no_markup_but_code(string text, string expected)
-    {
-        var html = new Html();
-        SettingsList.WriteExplanation(html, text);
-        Assert.Equal($"<dd class=\"hint\">{expected}</dd>", Encoding.UTF8.GetString(html.Take()));
     }
 
     [Fact]
@@ -248,7 +226,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         string topic = MoldauCli.NewName("behind"),
             group = MoldauCli.NewName("group");
         await ProduceAsync(topic, 10);
-        (await cli.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--max", "4")).Succeeded();
+        (await cluster.RunAsync("consume", topic, "--group", group, "--from", "beginning", "--max", "4")).Succeeded();
         Assert.Matches($"(?s)group\\?id={group}\">{group}</a></td><td[^>]*>[0-9]+ s</td><td[^>]*>6</td>", await PageAsync("groups"));
         Assert.Contains($"topic?name={topic}", await PageAsync($"group?id={group}"), StringComparison.Ordinal);
     }
@@ -259,7 +237,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         string topic = MoldauCli.NewName("large"),
             shown = new('a', 64 * 1024),
             place = $"topic={topic}&partition=0&offset=0";
-        (await cli.RunWithInputAsync($"{shown}and the rest", "produce", topic)).Succeeded();
+        (await cluster.RunWithInputAsync($"{shown}and the rest", "produce", topic)).Succeeded();
         string page = await PageAsync($"record?{place}");
         Assert.Contains(shown, page, StringComparison.Ordinal);
         Assert.DoesNotContain("aand", page, StringComparison.Ordinal);
@@ -271,9 +249,9 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("behind"),
             group = MoldauCli.NewName("group");
-        (await cli.RunAsync("config", "set", "group", "--name", group, "share.auto.offset.reset=earliest")).Succeeded();
+        (await cluster.RunAsync("config", "set", "group", "--name", group, "share.auto.offset.reset=earliest")).Succeeded();
         await ProduceAsync(topic, 100);
-        (await cli.RunAsync("consume", topic, "--share-group", group, "--max", "1")).Succeeded();
+        (await cluster.RunAsync("consume", topic, "--share-group", group, "--max", "1")).Succeeded();
         Assert.Matches($">{group}</a></td><td[^>]*>[0-9]+ s</td>", await PageAsync("groups"));
         Assert.Matches(">[0-9]+ s</td></tr>", await PageAsync($"group?id={group}"));
     }
@@ -284,7 +262,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         string letters = MoldauCli.NewName("0-failed");
         string[] headers = ["topic=orders", "partition=0", "offset=12", "group=billing", "delivery.count=4", "message=no address"];
         (
-            await cli.RunWithInputAsync(
+            await cluster.RunWithInputAsync(
                 "an order",
                 ["produce", letters, .. headers.SelectMany(static h => new[] { "-H", $"__dlq.errors.{h}" })]
             )
@@ -314,8 +292,9 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     [InlineData("topic?name=no-such-topic")]
     [InlineData("records?topic=no-such-topic")]
     [InlineData("records?topic=a%20b")]
-    public async Task A_missing_topic_is_named_in_words(string address) =>
-        Assert.Contains("There is no topic", await PageAsync(address, HttpStatusCode.NotFound), StringComparison.Ordinal);
+    [InlineData("tail?topic=no-such-topic")]
+    public async Task A_missing_topic_is_named_in_words_and_its_page_tries_again(string address) =>
+        Assert.Matches("(?s)data-refresh=\"5\".*There is no topic", await PageAsync(address, HttpStatusCode.NotFound));
 
     [Fact]
     public async Task A_page_without_records_does_not_offer_to_save_them()
@@ -330,7 +309,7 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     public async Task A_missing_key_differs_from_the_text_null()
     {
         string topic = MoldauCli.NewName("null");
-        (await cli.RunWithInputAsync("null", "produce", topic)).Succeeded();
+        (await cluster.RunWithInputAsync("null", "produce", topic)).Succeeded();
         string page = await PageAsync($"records?topic={topic}");
         Assert.Contains("<i class=\"empty\">no key</i></td><td class=\"value\">null</td>", page, StringComparison.Ordinal);
     }
@@ -345,21 +324,9 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
     }
 
-    [Fact]
-    public async Task A_node_serves_the_console_to_its_machine_only()
-    {
-        int port = FreePorts.NextPair();
-        string[] start = ["start", "--data", cli.PathOf(MoldauCli.NewName("console")), "--listen", $"127.0.0.1:{FreePorts.NextPair()}"];
-        Finished refused = await cli.RunAsync([.. start, "--console", $"0.0.0.0:{port}"]);
-        Assert.Equal(3, refused.ExitCode);
-        Assert.Contains("moldau.console.listener", refused.Errors, StringComparison.Ordinal);
-        Finished served = await cli.InterruptAsync("Stop it with", [.. start, "--console", $"{port}"]);
-        Assert.Contains($"http://127.0.0.1:{port}/", served.Output, StringComparison.Ordinal);
-    }
-
     private async Task ProduceAsync(string topic, int count, Func<int, int>? partitionOf = null)
     {
-        await using KafkaClient client = KafkaClient.Create(cli.Bootstrap);
+        await using KafkaClient client = KafkaClient.Create(cluster.Bootstrap);
         await using var producer = new Producer(client);
         long now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         // The times are not in the order of the offsets, as with several producers.
@@ -392,4 +359,10 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
 
     [GeneratedRegex("<a href=\"([^\"]*)\">(?:Older|Newer) records")]
     private static partial Regex Further();
+
+    public sealed class OnMoldau() : ConsoleTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : ConsoleTests(kafka);
 }

@@ -8,11 +8,9 @@ using Moldau.Web.Forms;
 namespace Moldau.Web.Tests;
 
 /// <summary>Goes through all forms of the console, in the order of an operator's day, for the rules that each has to follow.</summary>
-public sealed partial class FormRuleTests
+public abstract partial class FormRuleTests(ClusterSource clusters)
 {
     private const string Schema = """{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}""";
-
-    private static readonly string Connector = $"connector?name={Uri.EscapeDataString(JavaWorker.Name)}";
 
     private static readonly Step[] Day =
     [
@@ -73,9 +71,9 @@ public sealed partial class FormRuleTests
         new("quotas", "change-quota", "limit=1M", "limit=-1", "client id <default> is 1,048,576"),
         new("quotas", "remove-quota", "", null, "client id <default> is not limited"),
         new("users", "delete-user", "user=bob|confirmed=bob", "confirmed=Bob", "Deleted 1 credential, 0 ACLs and 0 quotas of user bob"),
-        new(Connector, "restart-connector", "only-failed=1", null, "is restarted"),
-        new(Connector, "pause-connector", "", null, "is paused"),
-        new(Connector, "resume-connector", "", null, "is resumed"),
+        new(FailedSink.Address, "restart-connector", "only-failed=1", null, "is restarted"),
+        new(FailedSink.Address, "pause-connector", "", null, "is paused"),
+        new(FailedSink.Address, "resume-connector", "", null, "is resumed"),
         new("topic?name=orders", "delete-topic", "confirmed=orders", "confirmed=order", "Topic orders is deleted"),
     ];
 
@@ -99,64 +97,22 @@ public sealed partial class FormRuleTests
     [Fact]
     public async Task Each_form_keeps_a_mistake_acts_once_reads_its_result_back_and_creates_nothing_that_is_gone()
     {
-        var worker = new JavaWorker();
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithEverythingAsync(new ConsoleOptions { Connect = worker.Open() });
-        await cluster.Kafka.ProduceAsync("bills", "1", "a bill");
+        await using FailedSink sink = await FailedSink.StartAsync(clusters);
+        ConsoleCluster cluster = sink.Cluster;
+        await sink.RepairAsync();
+        await cluster.ProduceAsync("bills", "1", "a bill");
         await cluster.CommitAsync("billing", "bills", 0);
-        await cluster.Kafka.CreateTopicAsync("payments");
+        await cluster.CreateTopicAsync("payments");
         await cluster.BeginAsync("slow", "payments", "open");
 
         List<(string Address, Dictionary<string, string> Fields)> sent = await CheckAsync(cluster.Browser, Day);
 
-        Assert.Equal(["restart", "pause", "resume"], worker.Orders);
+        Assert.Equal(["restart", "pause", "resume"], sink.Orders);
         // The pages of yesterday are still open, and their subjects are gone.
-        string before = await StateAsync(cluster.Kafka.Client.Admin);
+        string before = await StateAsync(cluster.Client.Admin);
         foreach ((string address, Dictionary<string, string> fields) in sent.Where(static each => IsOfDeletedSubject(each.Address)))
             await CheckRefusalAsync(cluster.Browser, address, [.. Pairs(fields), ("once", "another page")]);
-        Assert.Equal(before, await StateAsync(cluster.Kafka.Client.Admin));
-    }
-
-    [Fact]
-    [Trait("category", "full")]
-    public async Task The_forms_of_tables_and_mirrors_follow_the_same_rules()
-    {
-        await using TestKafka source = await TestKafka.StartAsync();
-        await using var node = new TemporaryNode();
-        int port = FreePorts.NextPair();
-        string lake = node.PathOf("lake").Replace('\\', '/');
-        await node.LaunchAsync(
-            new Dictionary<string, string>
-            {
-                ["moldau.console.listener"] = $"{port}",
-                ["moldau.console.wait.ms"] = "60000",
-                ["moldau.tables.places"] = lake,
-                ["offsets.topic.num.partitions"] = "1",
-                ["transaction.state.log.num.partitions"] = "1",
-            }
-        );
-        using var browser = new Browser($"http://127.0.0.1:{port}/");
-        await RunAsync(["produce", "orders"], """{"id":1}""");
-        await RunAsync(["table", "create", "orders", "--to", $"{lake}/orders"]);
-        await RunAsync(["mirror", "create", "old", "--from", source.BootstrapServers, "--topics", "later-*"]);
-
-        List<(string Address, Dictionary<string, string> Fields)> sent = await CheckAsync(browser, OfServices);
-
-        await RunAsync(["table", "delete", "orders"]);
-        await RunAsync(["mirror", "delete", "old"]);
-        foreach ((string address, Dictionary<string, string> fields) in sent)
-            await CheckRefusalAsync(browser, address, [.. Pairs(fields), ("once", "another page")]);
-        foreach (string list in (string[])["tables", "mirrors"])
-            Assert.Empty(PageText.Rows(await browser.PageAsync(list)));
-
-        async Task RunAsync(string[] words, string? input = null) =>
-            (
-                await ChildProcess.RunAsync(
-                    MoldauCli.Executable,
-                    [.. words, "--bootstrap", node.Node.Setup.Bootstrap],
-                    input,
-                    token: TestContext.Current.CancellationToken
-                )
-            ).Succeeded();
+        Assert.Equal(before, await StateAsync(cluster.Client.Admin));
     }
 
     // Returns the forms as they were sent.
@@ -259,4 +215,55 @@ public sealed partial class FormRuleTests
 
     // A form on a page, with what is typed into it, one wrong field, and a part of its outcome.
     private sealed record Step(string Page, string Form, string Fields, string? Mistake, string Outcome);
+
+    /// <summary>Adds the forms of tables and mirrors, which Apache Kafka lacks.</summary>
+    public sealed class OnMoldau() : FormRuleTests(new NewMoldau())
+    {
+        [Fact]
+        [Trait("category", "full")]
+        public async Task The_forms_of_tables_and_mirrors_follow_the_same_rules()
+        {
+            await using TestKafka source = await TestKafka.StartAsync();
+            await using var node = new TemporaryNode();
+            int port = FreePorts.NextPair();
+            string lake = node.PathOf("lake").Replace('\\', '/');
+            await node.LaunchAsync(
+                new Dictionary<string, string>
+                {
+                    ["moldau.console.listener"] = $"{port}",
+                    ["moldau.console.wait.ms"] = "60000",
+                    ["moldau.tables.places"] = lake,
+                    ["offsets.topic.num.partitions"] = "1",
+                    ["transaction.state.log.num.partitions"] = "1",
+                }
+            );
+            using var browser = new Browser($"http://127.0.0.1:{port}/");
+            await RunAsync(["produce", "orders"], """{"id":1}""");
+            await RunAsync(["table", "create", "orders", "--to", $"{lake}/orders"]);
+            await RunAsync(["mirror", "create", "old", "--from", source.BootstrapServers, "--topics", "later-*"]);
+
+            List<(string Address, Dictionary<string, string> Fields)> sent = await CheckAsync(browser, OfServices);
+
+            await RunAsync(["table", "delete", "orders"]);
+            await RunAsync(["mirror", "delete", "old"]);
+            foreach ((string address, Dictionary<string, string> fields) in sent)
+                await CheckRefusalAsync(browser, address, [.. Pairs(fields), ("once", "another page")]);
+            foreach (string list in (string[])["tables", "mirrors"])
+                Assert.Empty(PageText.Rows(await browser.PageAsync(list)));
+
+            async Task RunAsync(string[] words, string? input = null) =>
+                (
+                    await ChildProcess.RunAsync(
+                        MoldauCli.Executable,
+                        [.. words, "--bootstrap", node.Node.Setup.Bootstrap],
+                        input,
+                        token: TestContext.Current.CancellationToken
+                    )
+                ).Succeeded();
+        }
+    }
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : FormRuleTests(kafka);
 }

@@ -57,7 +57,7 @@ public sealed class GlanceTests
     [Fact]
     public async Task Topics_and_groups_show_policy_traffic_members_and_topics_without_the_internal_ones()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync();
         await cluster.Kafka.CreateTopicAsync(Topic, configuration: new Dictionary<string, string> { ["retention.ms"] = "3600000" });
         foreach (string name in new[] { "_moldau_later", "_schemas", "__mine" })
             await cluster.Kafka.CreateTopicAsync(name);

@@ -55,7 +55,7 @@ public sealed class GroupDelayTests
         await kafka.ProduceAsync(Topic, "1", "an order");
         await CommitAsync(kafka, "behind", 0);
         await CommitAsync(kafka, "current", 1);
-        await using WebConsole console = Serve(kafka, ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers));
+        await using WebConsole console = Serve(kafka, EmbeddedCluster.WithoutTimeouts(kafka.BootstrapServers));
         using var browser = new Browser(console.Url);
         kafka.FailNext(ApiKey.Fetch, ErrorCode.NotLeaderOrFollower, times: int.MaxValue);
 

@@ -15,7 +15,7 @@ public sealed class InsightPageTests
     [Fact]
     public async Task A_client_is_listed_with_its_topics_and_its_page_says_why_its_records_are_refused()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync();
         await using KafkaClient client = await WriteAsync(cluster);
 
         string page = await cluster.Browser.UntilAsync($"clients?topic={Topic}", Shop);
@@ -34,7 +34,7 @@ public sealed class InsightPageTests
     [InlineData("?q=other", "")]
     public async Task Events_are_selected_and_the_newest_comes_first(string query, string kinds)
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync();
         await using KafkaClient client = await WriteAsync(cluster);
         await cluster.Browser.UntilAsync($"events{query}", page =>
             string.Join(' ', PageText.Rows(page).Select(static row => row[1])) == kinds
@@ -42,7 +42,7 @@ public sealed class InsightPageTests
     }
 
     // Writes one record that is stored, and one that is refused.
-    private static async Task<KafkaClient> WriteAsync(ConsoleCluster cluster)
+    private static async Task<KafkaClient> WriteAsync(EmbeddedCluster cluster)
     {
         await cluster.Kafka.CreateTopicAsync(Topic, configuration: new Dictionary<string, string> { ["max.message.bytes"] = "1000" });
         await cluster.Kafka.AdvanceAsync(TimeSpan.FromSeconds(1));

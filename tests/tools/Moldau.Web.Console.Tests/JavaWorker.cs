@@ -4,7 +4,7 @@ using Moldau.Operations.Connectors;
 
 namespace Moldau.Web.Tests;
 
-/// <summary>Answers as Java's Connect worker does for one sink with one task. The tests with a browser have the real worker.</summary>
+/// <summary>Answers as Java's Connect worker does for one sink with one task. <see cref="FailedSink"/> has a real worker.</summary>
 internal sealed class JavaWorker : HttpMessageHandler
 {
     public const string Name = "shop <1>",
@@ -13,8 +13,6 @@ internal sealed class JavaWorker : HttpMessageHandler
     private string own = "RUNNING";
 
     public string TaskState { get; set; } = "FAILED";
-
-    public bool IsDown { get; set; }
 
     /// <summary>Gets the states of tables, which Moldau's worker adds to the status of a task.</summary>
     public JsonArray? Tables { get; init; }
@@ -26,8 +24,6 @@ internal sealed class JavaWorker : HttpMessageHandler
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (IsDown)
-            throw new HttpRequestException("Connection refused");
         string[] path = [.. request.RequestUri!.AbsolutePath.Split('/').Skip(2).Select(Uri.UnescapeDataString)];
         JsonNode? answer = path switch
         {

@@ -110,7 +110,7 @@ public sealed class LagAgreementTests
         for (int polls = 0; polls < 1200 && member.Assignment.Count < 3; polls++)
             await member.PollAsync(TimeSpan.FromMilliseconds(100), Cancellation);
         Assert.Equal(3, member.Assignment.Count);
-        ClientOptions client = ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers);
+        ClientOptions client = EmbeddedCluster.WithoutTimeouts(kafka.BootstrapServers);
         await using var console = new WebConsole(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
             client,

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Moldau.Web.Markup;
+using Moldau.Web.Pages;
 using Moldau.Web.Records;
 using Moldau.Web.Visitors;
 
@@ -71,6 +72,17 @@ public sealed class MarkupTests
     [InlineData("a-0: NOT_ENOUGH_REPLICAS.", "a-0: not enough replicas.")]
     [InlineData("topic 'INVALID_CONFIG': MY_OWN_WORD", "topic 'INVALID_CONFIG': MY_OWN_WORD")]
     public void An_error_code_becomes_words(string message, string words) => Assert.Equal(words, ErrorWords.In(message));
+
+    [Theory]
+    [InlineData("Either `delete` or `a<b`.", "Either <code>delete</code> or <code>a&lt;b</code>.")]
+    [InlineData("See <a href=\"#x\">this</a>.<p>Or <code>-1</code>.", "See this. Or <code>-1</code>.")]
+    [InlineData("<script>", "&lt;script&gt;")]
+    public void An_explanation_has_no_markup_but_code(string text, string expected)
+    {
+        var html = new Html();
+        SettingsList.WriteExplanation(html, text);
+        Assert.Equal($"<dd class=\"hint\">{expected}</dd>", Encoding.UTF8.GetString(html.Take()));
+    }
 
     private static Sample At(int seconds, double value) => new(Noon.AddSeconds(seconds).ToUnixTimeMilliseconds(), value);
 

@@ -5,15 +5,15 @@ using Moldau.Client.Producing;
 namespace Moldau.Web.Tests;
 
 /// <summary>Selects records by their JSON fields, and shows them with the deserializers that the reader chooses.</summary>
-public sealed class RecordChoiceTests
+public abstract class RecordChoiceTests(ClusterSource clusters)
 {
     private const string Topic = "orders";
 
     [Fact]
     public async Task Fields_select_the_records_of_the_list_the_tail_and_the_download()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         foreach (
             (string key, string value) in new[]
             {
@@ -23,7 +23,7 @@ public sealed class RecordChoiceTests
                 ("""{"id":1}""", """{"total":70}"""),
             }
         )
-            await cluster.Kafka.ProduceAsync(Topic, key, value);
+            await cluster.ProduceAsync(Topic, key, value);
 
         string query = $"topic={Topic}&where={Uri.EscapeDataString("total > 10")}",
             page = await cluster.Browser.PageAsync($"records?{query}");
@@ -59,11 +59,11 @@ public sealed class RecordChoiceTests
             ("hex", "6869", "6869"),
             ("base64", "686921", "aGkh"),
         ];
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         foreach ((string format, string hex, string shown) in cases)
         {
-            await cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, Convert.FromHexString(hex), Convert.FromHexString(hex)));
+            await cluster.ProduceAsync(new ProducerRecord(Topic, Convert.FromHexString(hex), Convert.FromHexString(hex)));
             string page = await cluster.Browser.PageAsync(
                 $"records?topic={Topic}&key-as={format}&value-as={format}&key={Uri.EscapeDataString(shown)}"
             );
@@ -90,9 +90,9 @@ public sealed class RecordChoiceTests
     [InlineData("Protobuf", """syntax = "proto3"; message Order { int32 total = 1; }""", "\u0008\u002a")]
     public async Task Data_without_an_id_is_decoded_with_the_latest_schema(string type, string schema, string data)
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
-        await cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, Encoding.ASCII.GetBytes(data)));
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
+        await cluster.ProduceAsync(new ProducerRecord(Topic, Encoding.ASCII.GetBytes(data)));
         string address = $"records?topic={Topic}&value-as=schema&where=total=42";
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Browser.OpenAsync(address)).Status);
 
@@ -101,4 +101,10 @@ public sealed class RecordChoiceTests
     }
 
     private static string[] OffsetsIn(string page) => [.. PageText.Rows(page).Select(static row => row[2])];
+
+    public sealed class OnMoldau() : RecordChoiceTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : RecordChoiceTests(kafka);
 }

@@ -8,15 +8,15 @@ using Moldau.Web.Visitors;
 namespace Moldau.Web.Tests;
 
 /// <summary>Follows a topic with the live tail, and shows headers and JSON.</summary>
-public sealed class RecordListTests
+public abstract class RecordListTests(ClusterSource clusters)
 {
     private const string Topic = "orders";
 
     [Fact]
     public async Task Each_page_of_the_tail_has_the_selected_records_that_are_new()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic, partitions: 2);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic, partitions: 2);
         await WriteAsync("order 1", 0);
         string next = $"tail?topic={Topic}&q=order";
 
@@ -29,7 +29,7 @@ public sealed class RecordListTests
         Assert.Empty(await FollowAsync());
 
         Task WriteAsync(string value, int partition) =>
-            cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, Encoding.UTF8.GetBytes(value)) { Partition = partition });
+            cluster.ProduceAsync(new ProducerRecord(Topic, Encoding.UTF8.GetBytes(value)) { Partition = partition });
 
         async Task<string[]> FollowAsync()
         {
@@ -40,47 +40,13 @@ public sealed class RecordListTests
     }
 
     [Fact]
-    public async Task The_polls_of_a_tail_share_their_connections()
-    {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(new ConsoleOptions { Wait = null });
-        await using var observer = new ServerAccess(
-            ConsoleCluster.WithoutTimeouts(cluster.Kafka.BootstrapServers),
-            TimeProvider.System,
-            TestContext.Current.CancellationToken
-        );
-        await cluster.Kafka.CreateTopicAsync(Topic);
-        string next = $"tail?topic={Topic}";
-
-        await PollAsync();
-        double before = await ConnectsAsync();
-        for (int i = 0; i < 40; i++)
-            await PollAsync();
-
-        // The charts of the console may connect meanwhile, also to each broker for its report.
-        Assert.InRange(await ConnectsAsync() - before, 0, 9);
-
-        async Task PollAsync()
-        {
-            await cluster.Kafka.ProduceAsync(Topic, null, "order");
-            string page = await cluster.Browser.PageAsync(next);
-            Assert.Single(PageText.Rows(page));
-            next = PageText.LinkTo(page, "Newer records");
-        }
-
-        async Task<double> ConnectsAsync() =>
-            (await InsightReader.ReadAsync(observer, InsightParts.All, observer.Timeout))
-                .Clients.Single(static client => client.Identity.ClientId == "moldau-console")
-                .Requests.Connects;
-    }
-
-    [Fact]
     public async Task The_tail_of_a_busy_topic_shows_the_newest_records_and_counts_the_others()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         string next = PageText.LinkTo(await cluster.Browser.PageAsync($"tail?topic={Topic}"), "Newer records");
         for (int i = 0; i < 130; i++)
-            await cluster.Kafka.ProduceAsync(Topic, null, $"{i}");
+            await cluster.ProduceAsync(Topic, null, $"{i}");
 
         string[][] rows = PageText.Rows(await cluster.Browser.PageAsync(next));
         Assert.Equal(Enumerable.Range(30, 100).Reverse().Select(static i => $"{i}"), rows[..^1].Select(static row => row[4]));
@@ -90,9 +56,9 @@ public sealed class RecordListTests
     [Fact]
     public async Task A_suggested_field_becomes_a_column_of_the_list_and_of_its_tail()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
-        await cluster.Kafka.ProduceAsync(Topic, "1", """{"total":12.50,"customer":{"city":"<Brno>"}}""");
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
+        await cluster.ProduceAsync(Topic, "1", """{"total":12.50,"customer":{"city":"<Brno>"}}""");
 
         string list = await cluster.Browser.PageAsync($"records?topic={Topic}");
         foreach (string field in (string[])["customer.city", "total"])
@@ -104,10 +70,10 @@ public sealed class RecordListTests
     [Fact]
     public async Task A_list_has_headers_and_coloured_JSON_and_the_page_of_a_record_folds_it()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         RecordHeader[] headers = [.. Enumerable.Range(0, 8).Select(static i => new RecordHeader($"h{i}", "<b>"u8.ToArray()))];
-        await cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, """{"lines":[1]}"""u8.ToArray()) { Headers = headers });
+        await cluster.ProduceAsync(new ProducerRecord(Topic, """{"lines":[1]}"""u8.ToArray()) { Headers = headers });
 
         string list = await cluster.Browser.PageAsync($"records?topic={Topic}");
         Assert.Equal("h0: <b>h1: <b>h2: <b>h3: <b>h4: <b>h5: <b>and 2 more", PageText.Rows(list)[0][5]);
@@ -118,4 +84,46 @@ public sealed class RecordListTests
             StringComparison.Ordinal
         );
     }
+
+    /// <summary>Adds a test that counts connections, which Apache Kafka does not report.</summary>
+    public sealed class OnMoldau() : RecordListTests(new NewMoldau())
+    {
+        [Fact]
+        public async Task The_polls_of_a_tail_share_their_connections()
+        {
+            await using EmbeddedCluster cluster = await EmbeddedCluster.StartWithoutTimeoutsAsync(new ConsoleOptions { Wait = null });
+            await using var observer = new ServerAccess(
+                EmbeddedCluster.WithoutTimeouts(cluster.Kafka.BootstrapServers),
+                TimeProvider.System,
+                TestContext.Current.CancellationToken
+            );
+            await cluster.Kafka.CreateTopicAsync(Topic);
+            string next = $"tail?topic={Topic}";
+
+            await PollAsync();
+            double before = await ConnectsAsync();
+            for (int i = 0; i < 40; i++)
+                await PollAsync();
+
+            // The charts of the console may connect meanwhile, also to each broker for its report.
+            Assert.InRange(await ConnectsAsync() - before, 0, 9);
+
+            async Task PollAsync()
+            {
+                await cluster.Kafka.ProduceAsync(Topic, null, "order");
+                string page = await cluster.Browser.PageAsync(next);
+                Assert.Single(PageText.Rows(page));
+                next = PageText.LinkTo(page, "Newer records");
+            }
+
+            async Task<double> ConnectsAsync() =>
+                (await InsightReader.ReadAsync(observer, InsightParts.All, observer.Timeout))
+                    .Clients.Single(static client => client.Identity.ClientId == "moldau-console")
+                    .Requests.Connects;
+        }
+    }
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : RecordListTests(kafka);
 }

@@ -7,7 +7,7 @@ using Confluent.SchemaRegistry.Serdes;
 namespace Moldau.Web.Tests;
 
 /// <summary>Changes schemas in the console, and writes records with them.</summary>
-public sealed class SchemaEditingTests
+public abstract class SchemaEditingTests(ClusterSource clusters)
 {
     private const string Topic = "orders",
         Subject = $"{Topic}-value";
@@ -15,7 +15,7 @@ public sealed class SchemaEditingTests
     [Fact]
     public async Task A_schema_is_checked_registered_and_deleted()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
         Browser browser = cluster.Browser;
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(browser, "register-schema", Order("long"))).Status);
         Assert.Contains(
@@ -57,7 +57,7 @@ public sealed class SchemaEditingTests
     [Fact]
     public async Task A_console_without_a_registry_says_how_to_get_one()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using ConsoleCluster cluster = await clusters.StartAsync();
         (HttpStatusCode status, string page) = await SendAsync(cluster.Browser, "register-schema", Order("long"));
         Assert.Equal(HttpStatusCode.Conflict, status);
         Assert.Contains("--registry", page, StringComparison.Ordinal);
@@ -66,8 +66,8 @@ public sealed class SchemaEditingTests
     [Fact]
     public async Task A_record_for_an_Avro_topic_is_encoded_so_that_the_deserializer_of_Confluent_reads_it()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
         await SendAsync(cluster.Browser, "register-schema", Order("long"));
         Assert.Contains(
             $"{Subject}: Avro Order",
@@ -76,8 +76,8 @@ public sealed class SchemaEditingTests
         );
 
         await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("key", "17"), ("value", """{"id": 42}"""));
-        var written = Assert.Single(await cluster.Kafka.ReadAllAsync(Topic));
-        using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.Kafka.SchemaRegistryUrl });
+        var written = Assert.Single(await cluster.ReadAllAsync(Topic));
+        using var registry = new CachedSchemaRegistryClient(new SchemaRegistryConfig { Url = cluster.RegistryUrl });
         var context = new SerializationContext(MessageComponentType.Value, Topic);
         GenericRecord read = await new AvroDeserializer<GenericRecord>(registry).DeserializeAsync(
             written.ValueBytes,
@@ -93,8 +93,8 @@ public sealed class SchemaEditingTests
     [InlineData("Json", """{"type":"object"}""", """{"id":""")]
     public async Task A_value_that_does_not_match_the_schema_is_only_written_as_typed(string type, string schema, string wrong)
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
         await SendAsync(cluster.Browser, "register-schema", schema, type);
 
         (HttpStatusCode status, string page) = await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", wrong));
@@ -113,29 +113,29 @@ public sealed class SchemaEditingTests
     [Fact]
     public async Task A_schema_with_a_rule_is_refused_unless_the_rule_is_waived()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
         using var http = new HttpClient();
         using var body = new StringContent(
             """{"schema":"\"string\"","ruleSet":{"domainRules":[{"name":"hide","kind":"TRANSFORM","mode":"WRITEREAD","type":"ENCRYPT"}]}}""",
             null,
             "application/json"
         );
-        string versions = $"{cluster.Kafka.SchemaRegistryUrl.TrimEnd('/')}/subjects/{Subject}/versions";
+        string versions = $"{cluster.RegistryUrl.TrimEnd('/')}/subjects/{Subject}/versions";
         (await http.PostAsync(versions, body, TestContext.Current.CancellationToken)).EnsureSuccessStatusCode();
 
         (HttpStatusCode status, string page) = await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", "secret"));
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Contains("(ENCRYPT)", page, StringComparison.Ordinal);
         await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", "public"), ("waived-rules", "hide"));
-        Assert.EndsWith("public", Assert.Single(await cluster.Kafka.ReadAllAsync(Topic)).Value, StringComparison.Ordinal);
+        Assert.EndsWith("public", Assert.Single(await cluster.ReadAllAsync(Topic)).Value, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_string_for_a_decimal_is_a_number_unless_the_encoding_of_Avro_is_chosen()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
         await SendAsync(cluster.Browser, "register-schema", """{"type":"bytes","logicalType":"decimal","precision":12,"scale":2}""");
 
         Assert.Equal(
@@ -149,15 +149,15 @@ public sealed class SchemaEditingTests
                 [0x07, 0xCF],
                 "12"u8.ToArray(),
             ],
-            (await cluster.Kafka.ReadAllAsync(Topic)).Select(static record => record.ValueBytes![^2..])
+            (await cluster.ReadAllAsync(Topic)).Select(static record => record.ValueBytes![^2..])
         );
     }
 
     [Fact]
     public async Task A_value_that_would_be_truncated_is_written_only_without_the_stop_at_warnings()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartWithRegistryAsync();
+        await cluster.CreateTopicAsync(Topic);
         await SendAsync(cluster.Browser, "register-schema", """{"type":"int","logicalType":"date"}""");
         (string, string)[] fields = [("topic", Topic), ("value", "1970-01-02 10:00")];
 
@@ -165,7 +165,7 @@ public sealed class SchemaEditingTests
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Contains("more precise than days", page, StringComparison.Ordinal);
         await cluster.Browser.ActAsync("write-record", fields);
-        Assert.Equal(2, Assert.Single(await cluster.Kafka.ReadAllAsync(Topic)).ValueBytes![^1]);
+        Assert.Equal(2, Assert.Single(await cluster.ReadAllAsync(Topic)).ValueBytes![^1]);
     }
 
     private static string Order(string type) => $$"""{"type":"record","name":"Order","fields":[{"name":"id","type":"{{type}}"}]}""";
@@ -176,4 +176,10 @@ public sealed class SchemaEditingTests
         string schema,
         string type = "Avro"
     ) => browser.ActAsync(action, ("subject", Subject), ("type", type), ("schema", schema));
+
+    public sealed class OnMoldau() : SchemaEditingTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : SchemaEditingTests(kafka);
 }

@@ -4,12 +4,11 @@ using System.Text.RegularExpressions;
 using Moldau.Client.Producing;
 using Moldau.Operations.Formats;
 using Moldau.Processes;
-using Moldau.Testing;
 
 namespace Moldau.Web.Tests;
 
 /// <summary>Searches records, and compares the hits with what was typed.</summary>
-public sealed class SearchMeaningTests(MoldauCli cli)
+public abstract class SearchMeaningTests(ClusterSource clusters)
 {
     private const string Topic = "orders",
         Records = $"records?topic={Topic}";
@@ -21,7 +20,7 @@ public sealed class SearchMeaningTests(MoldauCli cli)
     [InlineData(2)]
     public async Task Hits_are_in_the_order_of_time_across_partitions_of_any_pace(int seed)
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using ConsoleCluster cluster = await clusters.StartAsync();
         var random = new Random(seed);
         // Partition 0 is busy, 1 is quiet, and 2 has no hit at all.
         (int Partition, string Value)[] records =
@@ -37,7 +36,7 @@ public sealed class SearchMeaningTests(MoldauCli cli)
                     }
                 ),
         ];
-        await FillAsync(cluster.Kafka, 3, records);
+        await FillAsync(cluster, 3, records);
         string[] times =
         [
             .. records.Index().Where(static each => each.Item.Value == "hit").Select(static each => Numbers.Time(FirstMs + each.Index)),
@@ -66,8 +65,8 @@ public sealed class SearchMeaningTests(MoldauCli cli)
     [Fact]
     public async Task A_search_shows_a_blank_that_was_pasted_with_its_text()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await FillAsync(cluster.Kafka, 1, [(0, "k7"), (0, "")]);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await FillAsync(cluster, 1, [(0, "k7"), (0, "")]);
 
         foreach (string field in (string[])["q", "key"])
             Assert.Contains("The search is for 'k7␣'", await cluster.Browser.PageAsync($"{Records}&{field}=k7+"), StringComparison.Ordinal);
@@ -78,8 +77,8 @@ public sealed class SearchMeaningTests(MoldauCli cli)
     [Fact]
     public async Task A_start_includes_its_record_and_may_be_a_time_in_milliseconds()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await FillAsync(cluster.Kafka, 1, [.. Enumerable.Range(0, 5).Select(static i => (0, $"{i}"))]);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await FillAsync(cluster, 1, [.. Enumerable.Range(0, 5).Select(static i => (0, $"{i}"))]);
 
         foreach (string start in (string[])["2", $"{FirstMs + 2}", Numbers.Time(FirstMs + 2)])
         {
@@ -94,43 +93,33 @@ public sealed class SearchMeaningTests(MoldauCli cli)
             );
         }
 
-        string[] range =
-        [
-            "consume",
-            Topic,
-            "--from",
-            $"{FirstMs + 1}",
-            "--to",
-            $"{FirstMs + 3}",
-            "--bootstrap",
-            cluster.Kafka.BootstrapServers,
-        ];
-        Assert.Equal(["1", "2"], (await cli.RunAsync(range)).Succeeded().Lines);
+        string[] range = ["consume", Topic, "--from", $"{FirstMs + 1}", "--to", $"{FirstMs + 3}"];
+        Assert.Equal(["1", "2"], (await cluster.RunAsync(range)).Succeeded().Lines);
     }
 
     [Fact]
     public async Task The_page_and_the_command_explain_a_condition_alike()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await FillAsync(cluster.Kafka, 1, [(0, """{"zip":"01234","paid":true}"""), (0, """{"zip":"1234","paid":false}""")]);
-        string[] consume = ["consume", Topic, "--to", "end", "--bootstrap", cluster.Kafka.BootstrapServers, "--where"];
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await FillAsync(cluster, 1, [(0, """{"zip":"01234","paid":true}"""), (0, """{"zip":"1234","paid":false}""")]);
+        string[] consume = ["consume", Topic, "--to", "end", "--where"];
 
         string page = PageText.Of(await cluster.Browser.PageAsync($"{Records}&where=paid+%3D+True"));
-        Finished command = (await cli.RunAsync([.. consume, "paid = True"])).Succeeded();
+        Finished command = (await cluster.RunAsync([.. consume, "paid = True"])).Succeeded();
 
         foreach (string output in (string[])[page, command.Errors])
             Assert.Matches(
                 "(?s)paid = the text \"True\".*paid is a boolean in some records. To compare with that, write paid = true",
                 output
             );
-        Assert.Equal(["""{"zip":"01234","paid":true}"""], (await cli.RunAsync([.. consume, "zip = 01234"])).Succeeded().Lines);
+        Assert.Equal(["""{"zip":"01234","paid":true}"""], (await cluster.RunAsync([.. consume, "zip = 01234"])).Succeeded().Lines);
     }
 
     [Fact]
     public async Task A_mistake_in_a_search_stands_beside_its_field_and_keeps_the_others()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
 
         foreach (
             string address in (string[])
@@ -150,17 +139,22 @@ public sealed class SearchMeaningTests(MoldauCli cli)
             Assert.Equal(address.StartsWith("access", StringComparison.Ordinal) ? "" : "kept", PageText.ValueOf(page, "q"));
         }
 
+        await cluster.ProduceAsync(Topic, null, "an order");
+        Assert.Equal(
+            "value-as",
+            PageText.Mistake((await cluster.Browser.OpenAsync($"record?topic={Topic}&offset=0&value-as=schema")).Page).Field
+        );
         Assert.Equal("q", PageText.Mistake(await cluster.Browser.PageAsync("topics?q=%5E(")).Field);
     }
 
     [Fact]
     public async Task The_live_tail_shows_the_first_records_of_a_topic_that_was_created_again()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await FillAsync(cluster.Kafka, 1, [(0, "old 0"), (0, "old 1")]);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await FillAsync(cluster, 1, [(0, "old 0"), (0, "old 1")]);
         string next = PageText.LinkTo(await cluster.Browser.PageAsync($"tail?topic={Topic}"), "Newer records");
         await cluster.Browser.ActAsync("delete-topic", ("topic", Topic), ("confirmed", Topic));
-        await FillAsync(cluster.Kafka, 1, [(0, "new 0"), (0, "new 1"), (0, "new 2")]);
+        await FillAsync(cluster, 1, [(0, "new 0"), (0, "new 1"), (0, "new 2")]);
 
         string page = await cluster.Browser.PageAsync(next);
 
@@ -172,11 +166,10 @@ public sealed class SearchMeaningTests(MoldauCli cli)
         [.. PageText.Rows(page).Where(static row => row.Length > 4).Select(static row => row[4])];
 
     // The records are a millisecond apart, in small batches, of which a search skips most.
-    private static async Task FillAsync(TestKafka kafka, int partitions, (int Partition, string Value)[] records)
+    private static async Task FillAsync(ConsoleCluster cluster, int partitions, (int Partition, string Value)[] records)
     {
-        await kafka.CreateTopicAsync(Topic, partitions);
-        await using var client = Client.KafkaClient.Create(kafka.BootstrapServers);
-        await using var producer = new Producer(client, new ProducerOptions { BatchBytes = 512 });
+        await cluster.CreateTopicAsync(Topic, partitions);
+        await using var producer = new Producer(cluster.Client, new ProducerOptions { BatchBytes = 512 });
         List<Task> deliveries = [];
         foreach ((int index, (int partition, string value)) in records.Index())
         {
@@ -192,4 +185,10 @@ public sealed class SearchMeaningTests(MoldauCli cli)
 
         async Task DeliverAsync(ProducerRecord record) => await producer.ProduceAsync(record, TestContext.Current.CancellationToken);
     }
+
+    public sealed class OnMoldau() : SearchMeaningTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : SearchMeaningTests(kafka);
 }

@@ -15,7 +15,7 @@ public sealed class SilentBrokerTests
     [Fact]
     public async Task Pages_show_what_the_other_brokers_know_and_name_the_silent_one()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartWithoutTimeoutsAsync(
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         AdminClient admin = cluster.Kafka.Client.Admin;
@@ -67,7 +67,7 @@ public sealed class SilentBrokerTests
             Wait = TimeSpan.FromSeconds(2),
             Registry = static _ => new SchemaRegistryOptions { Addresses = [] },
         };
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(options);
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartWithoutTimeoutsAsync(options);
         int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;
         await cluster.CreateAsync("orders", [silent]);
         await cluster.CreateAsync("_schemas", [silent]);
@@ -90,7 +90,7 @@ public sealed class SilentBrokerTests
     [Trait("category", "full")]
     public async Task With_two_of_three_brokers_down_pages_neither_blame_the_third_nor_say_that_there_is_nothing()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartWithoutTimeoutsAsync(
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         await cluster.CreateAsync("orders", [1, 2, 3], [2, 3, 1]);
@@ -112,7 +112,7 @@ public sealed class SilentBrokerTests
     [Fact]
     public async Task A_broker_that_is_late_with_one_answer_is_told_from_one_that_is_down()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync(
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(
             options: new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         string broker = $"Broker 1 at {cluster.Kafka.BootstrapServers}";
@@ -128,7 +128,7 @@ public sealed class SilentBrokerTests
     [Fact]
     public async Task Charts_go_on_without_the_silent_broker()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartWithoutTimeoutsAsync(
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartWithoutTimeoutsAsync(
             new ConsoleOptions { Wait = TimeSpan.FromSeconds(2) }
         );
         int silent = (await cluster.Kafka.Client.Admin.Quorum.DescribeAsync(Cancellation)).LeaderId % 3 + 1;

@@ -112,7 +112,7 @@ public sealed class TierPageTests
     private WebConsole ConsoleOf(Ward ward) =>
         new(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
-            ConsoleCluster.WithoutTimeouts(ward.Bootstrap),
+            EmbeddedCluster.WithoutTimeouts(ward.Bootstrap),
             clock,
             NullLogger.Instance,
             new ConsoleOptions { Wait = Wait }

@@ -54,7 +54,7 @@ public sealed class TopicSizeTests
         await using TestKafka kafka = await TestKafka.StartAsync();
         await FillAsync(kafka, "orders", [1]);
         await using var cluster = new ServerAccess(
-            ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers),
+            EmbeddedCluster.WithoutTimeouts(kafka.BootstrapServers),
             TimeProvider.System,
             Cancellation
         );
@@ -76,7 +76,7 @@ public sealed class TopicSizeTests
         await using TestKafka kafka = await TestKafka.StartAsync();
         await FillAsync(kafka, "orders", [1]);
         await using var cluster = new ServerAccess(
-            ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers),
+            EmbeddedCluster.WithoutTimeouts(kafka.BootstrapServers),
             TimeProvider.System,
             Cancellation
         );

@@ -5,7 +5,7 @@ using Moldau.Client.Producing;
 namespace Moldau.Web.Tests;
 
 /// <summary>Tells records of open and aborted transactions from committed ones, in lists, files and the live tail.</summary>
-public sealed class UncommittedRecordTests
+public abstract class UncommittedRecordTests(ClusterSource clusters)
 {
     private const string Topic = "payments";
 
@@ -15,12 +15,12 @@ public sealed class UncommittedRecordTests
     [Fact]
     public async Task Records_of_open_and_aborted_transactions_are_hidden_by_default_and_marked_when_shown()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         await EndBothWaysAsync(cluster, "early");
         await using Transaction open = await cluster.BeginAsync("slow", Topic, "open");
         await EndBothWaysAsync(cluster, "late");
-        await cluster.Kafka.ProduceAsync(Topic, null, "plain");
+        await cluster.ProduceAsync(Topic, null, "plain");
         string[] committed = ["early committed", "late committed", "plain"];
         (string, string?)[] all =
         [
@@ -51,12 +51,12 @@ public sealed class UncommittedRecordTests
     [Fact]
     public async Task A_marker_is_found_far_behind_its_records()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         await using Transaction open = await cluster.BeginAsync("slow", Topic, "open");
         await using Transaction aborted = await cluster.BeginAsync("failing", Topic, "aborted");
         for (int i = 0; i < 4; i++)
-            await cluster.Kafka.ProduceAsync(new ProducerRecord(Topic, new byte[200_000]));
+            await cluster.ProduceAsync(new ProducerRecord(Topic, new byte[200_000]));
         await aborted.AbortAsync();
 
         await cluster.Browser.UntilAsync($"record?topic={Topic}&offset=1", "Its transaction was aborted");
@@ -70,11 +70,11 @@ public sealed class UncommittedRecordTests
     [Fact]
     public async Task The_tail_waits_for_an_open_transaction_and_misses_none_of_its_records()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
-        await cluster.Kafka.ProduceAsync(Topic, null, "before");
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
+        await cluster.ProduceAsync(Topic, null, "before");
         await using Transaction open = await cluster.BeginAsync("slow", Topic, "inside");
-        await cluster.Kafka.ProduceAsync(Topic, null, "after");
+        await cluster.ProduceAsync(Topic, null, "after");
 
         string page = await cluster.Browser.PageAsync($"tail?topic={Topic}");
         Assert.Equal(["before"], ValuesIn(page));
@@ -87,13 +87,14 @@ public sealed class UncommittedRecordTests
     [Fact]
     public async Task An_open_transaction_is_listed_first_and_aborted_after_a_confirmation()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
-        await cluster.Kafka.CreateTopicAsync(Topic);
+        await using ConsoleCluster cluster = await clusters.StartAsync();
+        await cluster.CreateTopicAsync(Topic);
         await EndBothWaysAsync(cluster, "done");
         await cluster.BeginAsync("slow", Topic, "open");
 
-        string page = await cluster.Browser.UntilAsync("transactions", "CompleteCommit");
-        Assert.Equal(["slow", "done"], PageText.Names(page));
+        string page = await cluster.Browser.UntilAsync("transactions", "doneCompleteCommit");
+        // A shared broker still lists the ids of earlier tests.
+        Assert.Equal(["slow", "done"], PageText.Names(page).Intersect(["done", "slow"]));
         Assert.Equal(("Ongoing", $"{Topic}-0"), (PageText.Rows(page)[0][1], PageText.Rows(page)[0][4]));
         Assert.Equal(HttpStatusCode.BadRequest, (await TerminateAsync("slow", "other")).Status);
         Assert.Equal(HttpStatusCode.Conflict, (await TerminateAsync("done", "done")).Status);
@@ -126,4 +127,10 @@ public sealed class UncommittedRecordTests
                     record.TryGetProperty("transaction", out JsonElement state) ? state.GetString() : null
                 )
             );
+
+    public sealed class OnMoldau() : UncommittedRecordTests(new NewMoldau());
+
+    [Trait("category", "long")]
+    [Collection<KafkaTurns>]
+    public sealed class OnKafka(SharedKafka kafka) : UncommittedRecordTests(kafka);
 }

@@ -6,16 +6,18 @@ public sealed class UsagePageTests
     [Fact]
     public async Task Usage_is_shown_by_prefix_and_by_topic()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync();
         await cluster.Kafka.CreateTopicAsync("billing.a", partitions: 2);
         await cluster.Kafka.CreateTopicAsync("billing.b");
         await cluster.Kafka.CreateTopicAsync("fraud.a");
 
-        string[][] rows = PageText.Rows(await cluster.Browser.UntilAsync("usage?team=billing", "not since"));
+        string shown = await cluster.Browser.UntilAsync("usage?team=billing", "not since");
+        string[][] rows = PageText.Rows(shown);
 
         Assert.Equal("billing. billing.a billing.b", string.Join(' ', rows.Select(static row => row[0])));
         Assert.Equal("2 0 3", string.Join(' ', rows[0][2..5]));
         Assert.Equal("2", rows[1][2]);
+        Assert.Contains("data-refresh=\"60\"", shown, StringComparison.Ordinal);
         foreach (string days in (string[])["week", "0"])
         {
             string page = (await cluster.Browser.OpenAsync($"usage?team=billing&days={days}")).Page;
@@ -26,7 +28,7 @@ public sealed class UsagePageTests
     [Fact]
     public async Task Owner_and_description_are_shown_as_text_and_searched()
     {
-        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync();
         Dictionary<string, string> labels = new() { ["moldau.owner"] = "<b>Billing</b>", ["moldau.description"] = "Sent invoices" };
         await cluster.Kafka.CreateTopicAsync("a", configuration: labels);
         await cluster.Kafka.CreateTopicAsync("b");

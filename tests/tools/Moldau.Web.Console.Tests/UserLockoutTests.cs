@@ -50,7 +50,8 @@ public sealed class UserLockoutTests(MoldauCli cli)
 
         async Task CheckAsync(string old, string present)
         {
-            Assert.Equal(HttpStatusCode.Forbidden, (await bob.LogInAsync(old)).Status);
+            (HttpStatusCode status, string refusal) = await bob.LogInAsync(old);
+            Assert.Equal((HttpStatusCode.Forbidden, "bob"), (status, PageText.ValueOf(refusal, "user")));
             Assert.Equal(HttpStatusCode.OK, (await bob.LogInAsync(present, "topics")).Status);
         }
     }

@@ -17,7 +17,7 @@ internal sealed class ConsolePagesCell()
     : LifeCell(
         "console-pages",
         "each page of the console with 1,000 topics, groups, subjects, users, ACLs and quotas, 200 partitions, and JSON records of 60 KB and 1 MB",
-        [.. Pages.Select(static page => new Figure($"ms for {page.Name}")), new("largest growth of a page with ten times the data")]
+        [.. Pages.SelectMany(static page => (Figure[])[new($"ms for {page.Name}"), new($"growth of {page.Name}")])]
     )
 {
     private const int Usual = 100,
@@ -83,7 +83,7 @@ internal sealed class ConsolePagesCell()
         using HttpClient browser = ClientOf(port),
             registry = ClientOf(port + 1),
             connect = ClientOf(FreePorts.NextPair());
-        // The source of the mirrors lends its folder to the tables and connectors.
+        // The source of the mirrors lends its folder to the tables.
         await using BrokerUnderTest source = await BrokerUnderTest.StartAsync(contender, Tier);
         string folder = Directory.CreateDirectory(Path.Combine(source.Folder, "files")).FullName;
         var settings = new Dictionary<string, string>
@@ -101,7 +101,7 @@ internal sealed class ConsolePagesCell()
         await services.StartAsync();
         double[] usual = await MeasureRoundAsync("usual", 0, 1),
             tenfold = await MeasureRoundAsync("tenfold", Usual, Factor);
-        return [.. tenfold, tenfold.Zip(usual, static (large, small) => large / small).Max()];
+        return [.. tenfold.Zip(usual).SelectMany(static times => (double[])[times.First, times.First / times.Second])];
 
         async Task<double[]> MeasureRoundAsync(string name, int present, int factor)
         {
@@ -113,9 +113,7 @@ internal sealed class ConsolePagesCell()
         }
     }
 
-    /// <summary>Waits until a server answers with a text.</summary>
-    /// <exception cref="ReplayException">It does not in time.</exception>
-    public static async Task UntilAsync(HttpClient client, string address, string text)
+    private static async Task UntilAsync(HttpClient client, string address, string text)
     {
         long began = Stopwatch.GetTimestamp();
         string answer = "";

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
@@ -12,7 +11,7 @@ namespace Moldau.Load.Compare.Cells;
 /// <summary>Gives the console of a node tables, mirrors, connectors and open transactions to show.</summary>
 /// <param name="broker">The node, which allows tables in <paramref name="folder"/>.</param>
 /// <param name="source">The source of its mirrors.</param>
-/// <param name="folder">Holds the files of tables and connectors.</param>
+/// <param name="folder">Holds the files of tables.</param>
 /// <param name="connect">The client of the Connect worker, whose port is still free.</param>
 internal sealed class ConsoleServices(BrokerUnderTest broker, BrokerUnderTest source, string folder, HttpClient connect) : IAsyncDisposable
 {
@@ -23,27 +22,13 @@ internal sealed class ConsoleServices(BrokerUnderTest broker, BrokerUnderTest so
 
     private readonly string executable = ((MoldauProgram)broker.Contender.Program).Executable;
     private readonly List<Producer> producers = [];
-    private NodeProcess? worker;
+    private ConnectProcess? worker;
 
     /// <summary>Starts the Connect worker.</summary>
     public async Task StartAsync()
     {
-        string properties = Path.Combine(folder, "worker.properties");
-        string[] lines =
-        [
-            $"bootstrap.servers={broker.Bootstrap}",
-            "group.id=connect",
-            $"listeners={connect.BaseAddress!.GetLeftPart(UriPartial.Authority)}",
-            $"moldau.allowed.paths={folder}",
-            .. from part in (string[])["key", "value"] select $"{part}.converter=org.apache.kafka.connect.storage.StringConverter",
-            .. from kind in (string[])["config", "offset", "status"] select $"{kind}.storage.topic=connect-{kind}",
-            .. from kind in (string[])["config", "offset", "status"] select $"{kind}.storage.replication.factor=1",
-        ];
-        await File.WriteAllLinesAsync(properties, lines);
-        var start = new Worker(ChildProcess.Describe(executable, ["connect", properties]));
-        worker = new NodeProcess(start, new NodeSetup(folder, connect.BaseAddress.Port));
-        worker.Start();
-        await ConsolePagesCell.UntilAsync(connect, "connectors", "[");
+        NodeProgram program = ConnectProcess.Of(executable);
+        worker = await ConnectProcess.StartAsync(program, broker.Bootstrap, connect.BaseAddress!.Port, CancellationToken.None);
     }
 
     /// <summary>Adds a multiple of <see cref="Usual"/> of each. The first of each has the name. Tables and the mirror grow by the factor too.</summary>
@@ -110,7 +95,7 @@ internal sealed class ConsoleServices(BrokerUnderTest broker, BrokerUnderTest so
         {
             ["connector.class"] = "org.apache.kafka.connect.file.FileStreamSinkConnector",
             ["topics"] = topic,
-            ["file"] = Path.Combine(folder, $"{name}.txt"),
+            ["file"] = Path.Combine(worker!.Folder, $"{name}.txt"),
         };
         using var content = new StringContent(config.ToJsonString(), null, "application/json");
         using HttpResponseMessage answer = await connect.PutAsync($"connectors/{name}/config", content);
@@ -126,14 +111,5 @@ internal sealed class ConsoleServices(BrokerUnderTest broker, BrokerUnderTest so
         producers.Add(producer);
         Transaction open = await producer.BeginTransactionAsync();
         await open.ProduceAsync(new ProducerRecord("many-0", "open"u8.ToArray()));
-    }
-
-    private sealed class Worker(ProcessStartInfo start) : NodeProgram
-    {
-        public override string Name => "moldau connect";
-
-        public override Task PrepareAsync(NodeSetup setup, CancellationToken token) => Task.CompletedTask;
-
-        public override ProcessStartInfo Start(NodeSetup setup) => start;
     }
 }

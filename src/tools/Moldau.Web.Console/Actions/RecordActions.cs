@@ -6,6 +6,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
+using Moldau.Operations.Checks;
 using Moldau.Operations.DeadLetters;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
@@ -138,9 +139,10 @@ internal static class RecordActions
         if (letter.Incompleteness is { } refusal)
             throw new PageException(409, refusal);
         string target = (await form.FindTopicAsync("target")).Name;
-        return letter.Origin == target
-            ? OutcomeOf(await Redrive.OneAsync(form.Cluster, record, target))
-            : await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = record.Headers.ToArray() });
+        if (letter.Origin != target)
+            return await WriteAsync(form, new ProducerRecord(target, record.Key, record.Value) { Headers = record.Headers.ToArray() });
+        await form.CheckAsync(check => new TopicReaders(check).BeforeRedriveAsync(target, [letter.Group]));
+        return OutcomeOf(await Redrive.OneAsync(form.Cluster, record, target));
     }
 
     private static async Task<(NullableBytes Key, NullableBytes Value)> EncodeAsync(

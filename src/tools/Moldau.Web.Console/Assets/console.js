@@ -9,9 +9,10 @@ async function read(address) {
   const answer = await fetch(address, { signal: AbortSignal.timeout(answerMsMax) }).catch(() => null)
   const page = answer && await parse(answer).catch(() => null)
   if (!page) throw new Error('The console does not answer.')
-  // The login has ended.
-  if (answer.redirected) location.reload()
-  if (!answer.ok || answer.redirected) throw new Error(causeIn(page) ?? 'Log in again.')
+  // The login has ended. A draft outlasts it, so that it can be copied.
+  if (answer.redirected && !holdsDraft()) location.reload()
+  if (answer.redirected) throw new Error('Your login has ended. Reload the page to log in again.')
+  if (!answer.ok) throw new Error(causeIn(page))
   return page
 }
 
@@ -37,7 +38,9 @@ function repeat(secondsOf, step) {
         cause = ''
       }
     } catch (failure) {
-      cause = failure.message
+      // A page that shows this very failure is still true.
+      cause = failure.message === causeIn(main) ? '' : failure.message
+      if (!cause) readAt = Date.now()
     }
     isReading = false
     showAge()
@@ -52,6 +55,7 @@ function repeat(secondsOf, step) {
 const drafts = new WeakSet()
 document.addEventListener('input', ({ target }) => { if (target.form) drafts.add(target.form) })
 const isInUse = node => node.matches('dialog[open], #outcome') || drafts.has(node) || (node.matches('form') && node.contains(document.activeElement))
+const holdsDraft = () => [...main.querySelectorAll('form[method=post]')].some(form => drafts.has(form))
 const holdsWork = node => node instanceof Element && [node, ...node.querySelectorAll('dialog, form')].some(isInUse)
 
 // Two nodes with the same key are the same thing in two pages. A row is known by its first cell, and a list of rows by its columns.
@@ -121,20 +125,24 @@ function follow(link) {
 
 // ---- Forms
 
+const validity = ['aria-invalid', 'aria-describedby']
+
 function clearMessages(form) {
   for (const problem of form.querySelectorAll('.problem')) problem.remove()
+  for (const field of form.querySelectorAll('[aria-invalid]')) for (const name of validity) field.removeAttribute(name)
   form.querySelector('.messages').replaceChildren()
 }
 
 // Shows the mistake or the warnings of the form that came back in the one that the reader has, with all that was typed.
 function showMessages(form, answer, cause) {
   clearMessages(form)
-  const messages = form.querySelector('.messages'), problem = answer?.querySelector('.problem')
+  const messages = form.querySelector('.messages'), wrong = answer?.querySelector('[aria-invalid]')
   if (answer) messages.append(...answer.querySelector('.messages').childNodes)
   else messages.append(Object.assign(document.createElement('p'), { className: 'bad', role: 'alert', textContent: cause }))
   messages.querySelector('.cancel')?.replaceWith(form.querySelector('.cancel').cloneNode(true))
-  const field = problem && form.elements[problem.closest('label').querySelector('[name]').name]
-  field?.closest('label').append(problem)
+  const field = wrong && form.elements[wrong.name]
+  field?.closest('label').append(answer.querySelector('.problem'))
+  for (const name of validity) field?.setAttribute(name, wrong.getAttribute(name))
   const attention = field || messages.querySelector('.cancel')
   attention?.focus()
 }

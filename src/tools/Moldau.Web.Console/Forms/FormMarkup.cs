@@ -116,7 +116,7 @@ internal static class FormMarkup
         Mistake? mistake = html.MistakeIn(field.Name);
         if (field.Kind == FieldKind.Check)
         {
-            html.Write($"<label class=\"choice\"><input type=\"checkbox\" name=\"{field.Name}\" value=\"1\"");
+            html.Write($"<label class=\"choice\"><input type=\"checkbox\" name=\"{field.Name}\" value=\"1\"{html.ValidityOf(field.Name)}");
             html.Write($"{new Flag("checked", value.Length > 0)}> {field.Label}{mistake}</label>");
             return;
         }
@@ -133,7 +133,7 @@ internal static class FormMarkup
 
     private static void WriteChoice(Html html, Field field, string chosen)
     {
-        html.Write($"<select name=\"{field.Name}\">");
+        html.Write($"<select name=\"{field.Name}\"{html.ValidityOf(field.Name)}>");
         foreach ((string value, string text) in field.Options)
             html.Write($"<option value=\"{value}\"{new Flag("selected", value == chosen)}>{text}</option>");
         html.Write($"</select>");
@@ -143,12 +143,12 @@ internal static class FormMarkup
     private static void WriteLines(Html html, Field field, string value) =>
         html.Write(
             $"<textarea name=\"{field.Name}\"{new Flag("required", field.IsRequired)} rows=\"{field.Rows}\" spellcheck=\"false\" "
-                + $"placeholder=\"{field.Placeholder}\">\n{value}</textarea>"
+                + $"placeholder=\"{field.Placeholder}\"{html.ValidityOf(field.Name)}>\n{value}</textarea>"
         );
 
     private static void WriteInput(Html html, Field field, string value, (string Id, IEnumerable<string> Values)? suggestions)
     {
-        html.Write($"<input name=\"{field.Name}\"{new Flag("required", field.IsRequired)}");
+        html.Write($"<input name=\"{field.Name}\"{new Flag("required", field.IsRequired)}{html.ValidityOf(field.Name)}");
         // A page may stay in the browser's history.
         if (field.Kind == FieldKind.Password)
             html.Write($" type=\"password\" autocomplete=\"new-password\"");

@@ -55,6 +55,9 @@ internal sealed class Html
     /// <summary>Returns the mistake in a field, to be written within its label; null if it has none.</summary>
     public Mistake? MistakeIn(string field) => Mistake?.Field == field ? Mistake : null;
 
+    /// <summary>Returns the attributes of a field's control, which has some only if the field has the mistake.</summary>
+    public Validity ValidityOf(string field) => new(MistakeIn(field));
+
     /// <summary>
     /// Writes a part of a page. If the cluster refuses what it needs, the reader sees the reason in its place, and the other parts.
     /// </summary>
@@ -189,13 +192,20 @@ internal sealed class Html
                 html.text.Append(' ').Append(flag.Name);
         }
 
+        /// <summary>Appends the attributes that mark a control as invalid and name the cause, if it has a mistake.</summary>
+        public void AppendFormatted(Validity validity)
+        {
+            if (validity.Mistake is { } mistake)
+                html.Write($" aria-invalid=\"true\" aria-describedby=\"{mistake.ElementId}\"");
+        }
+
         /// <summary>Appends a mistake, if there is one.</summary>
         public void AppendFormatted(Mistake? mistake)
         {
             if (mistake is null)
                 return;
             html.HasShownMistake = true;
-            html.Write($"<span class=\"problem\" role=\"alert\">{mistake.Message}</span>");
+            html.Write($"<span class=\"problem\" id=\"{mistake.ElementId}\" role=\"alert\">{mistake.Message}</span>");
         }
     }
 }
@@ -208,4 +218,12 @@ internal readonly record struct Flag(string Name, bool IsSet);
 /// <summary>Represents why a form or a search was refused.</summary>
 /// <param name="Field">The field that is the cause; null if none is.</param>
 /// <param name="Message">The reason, in words.</param>
-internal sealed record Mistake(string? Field, string Message);
+internal sealed record Mistake(string? Field, string Message)
+{
+    /// <summary>Gets the id of the element that shows the message beside the field.</summary>
+    public string ElementId => $"problem-{Field}";
+}
+
+/// <summary>Represents the attributes that tell a screen reader whether a control is invalid, and why.</summary>
+/// <param name="Mistake">The mistake in the control's field; null if it has none.</param>
+internal readonly record struct Validity(Mistake? Mistake);

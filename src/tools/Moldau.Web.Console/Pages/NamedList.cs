@@ -46,7 +46,8 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     /// <summary>Writes the field for a form, after <see cref="Select"/>.</summary>
     public void WriteField(Html html, string label, string example) =>
         html.Write(
-            $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\">{mistake}</label>"
+            $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\""
+                + $"{new Validity(mistake)}>{mistake}</label>"
         );
 
     /// <summary>Writes the field for <see cref="ShowsInternal"/>.</summary>

@@ -43,7 +43,7 @@ internal static class RecordPage
             """
         );
         DeadLetterNotice.Write(html, letter, state);
-        WriteChoice(html, page, record);
+        WriteChoice(html, page);
         // The list of records shows this element when a line expands.
         html.Write($"<div class=\"parts\"><h2>Key</h2>");
         await WriteAsync(html, page.Schemas, deserializer, record, isKey: true);
@@ -56,6 +56,13 @@ internal static class RecordPage
         WriteHeaders(html, record, file);
         html.Write($"</div>");
         PageFrame.End(html);
+    }
+
+    /// <summary>Writes the choice of deserializers again, if it is why the page has failed.</summary>
+    public static void WriteRefusedForm(Html html, PageRequest page)
+    {
+        if (html.Mistake?.Field is RecordDeserializer.KeyField or RecordDeserializer.ValueField)
+            WriteChoice(html, page);
     }
 
     /// <summary>Sends a part of a record as a file. A browser saves it, and never shows it as a page of this server.</summary>
@@ -116,13 +123,13 @@ internal static class RecordPage
         html.Write($"</dl>");
     }
 
-    private static void WriteChoice(Html html, PageRequest page, ConsumedRecord record)
+    private static void WriteChoice(Html html, PageRequest page)
     {
         html.Write(
             $"""
-            <form action="record"><input type="hidden" name="topic" value="{record.Partition.Topic}">
-            <input type="hidden" name="partition" value="{record.Partition.Partition}">
-            <input type="hidden" name="offset" value="{record.Offset}">
+            <form action="record"><input type="hidden" name="topic" value="{page["topic"]}">
+            <input type="hidden" name="partition" value="{page["partition"]}">
+            <input type="hidden" name="offset" value="{page["offset"]}">
             """
         );
         RecordDeserializer.WriteFields(html, page);

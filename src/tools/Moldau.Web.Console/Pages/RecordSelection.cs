@@ -177,7 +177,7 @@ internal sealed class RecordSelection(PageRequest page)
     public static void WriteField(Html html, PageRequest page, string name, string label, string example, string style = "") =>
         html.Write(
             $"<label class=\"{style}\">{label} <input name=\"{name}\" value=\"{page.Exact(name)}\" placeholder=\"{example}\" "
-                + $"spellcheck=\"false\">{html.MistakeIn(name)}</label>"
+                + $"spellcheck=\"false\"{html.ValidityOf(name)}>{html.MistakeIn(name)}</label>"
         );
 
     /// <summary>Writes how the start and the conditions were understood.</summary>

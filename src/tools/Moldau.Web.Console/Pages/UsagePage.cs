@@ -8,7 +8,8 @@ namespace Moldau.Web.Pages;
 internal static class UsagePage
 {
     private const int PageSize = 100,
-        IdleDaysMax = 3650;
+        IdleDaysMax = 3650,
+        RefreshSeconds = 60;
 
     private static readonly TimeSpan BrokerWait = TimeSpan.FromSeconds(3);
 
@@ -26,7 +27,7 @@ internal static class UsagePage
         UsedTopic[] all = [.. groups.SelectMany(static each => each.Topics)];
         UsedTopic[] topics = onlyUnused ? Array.FindAll(all, each => usage.IsUnused(each, idle)) : all;
         var list = new NamedList(page, PageSize);
-        PageFrame.Begin(html, "Usage", "usage");
+        PageFrame.Begin(html, "Usage", "usage", RefreshSeconds);
         WriteForm(html, page);
         html.Write($"<h2>Teams and prefixes</h2>");
         TableOf(usage, groups, idle).Write(html, "There are no such topics that you may see.", 0, PageSize);
@@ -46,7 +47,8 @@ internal static class UsagePage
         html.Write(
             $"""
             <form action="usage"><label>Team or prefix <input name="team" value="{page["team"]}" size="20"></label>
-            <label>Unused after days <input name="days" value="{days}" inputmode="numeric" size="4">{html.MistakeIn("days")}</label>
+            <label>Unused after days <input name="days" value="{days}" inputmode="numeric"
+            size="4"{html.ValidityOf("days")}>{html.MistakeIn("days")}</label>
             <label>Topics <select name="unused"><option value="">all</option>
             <option value="1"{new Flag("selected", page["unused"].Length > 0)}>unused</option></select></label><button>Show</button></form>
             """

@@ -43,13 +43,14 @@ internal static class UsersPage
     public static void WriteQuestion(Html html, string user, string operation, string resource) =>
         html.Write(
             $"""
-            <form action="access"><label>User <input name="user" required value="{user}">{html.MistakeIn("user")}</label>
-            <label>Operation <input name="operation" required value="{operation}" list="operations">{html.MistakeIn("operation")}</label>
+            <form action="access"><label>User <input name="user" required
+            value="{user}"{html.ValidityOf("user")}>{html.MistakeIn("user")}</label>
+            <label>Operation <input name="operation" required list="operations"
+            value="{operation}"{html.ValidityOf("operation")}>{html.MistakeIn("operation")}</label>
             <datalist id="operations"><option>read</option><option>write</option><option>create</option>
             <option>delete</option><option>describe</option><option>alter</option></datalist>
-            <label>Resource <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster">{html.MistakeIn(
-                "resource"
-            )}</label>
+            <label>Resource <input name="resource" required placeholder="orders, group:billing, cluster"
+            value="{resource}"{html.ValidityOf("resource")}>{html.MistakeIn("resource")}</label>
             <button>Check</button></form>
             """
         );

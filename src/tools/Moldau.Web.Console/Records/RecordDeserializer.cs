@@ -47,7 +47,7 @@ internal sealed class RecordDeserializer(ConsoleSchemas schemas)
     {
         foreach ((string field, string label) in new[] { (KeyField, "Key deserializer"), (ValueField, "Value deserializer") })
         {
-            html.Write($"<label>{label} <select name=\"{field}\"><option value=\"\">automatic</option>");
+            html.Write($"<label>{label} <select name=\"{field}\"{html.ValidityOf(field)}><option value=\"\">automatic</option>");
             foreach (
                 (string name, string title) in PlainFormats
                     .All.Select(static each => (each.Key, each.Value.Title))

@@ -24,6 +24,8 @@ const field = name => dialog.locator(`[name="${name}"]`)
 const press = name => dialog.getByRole('button', { name, exact: true }).click()
 const outcome = text => page.locator('#outcome').getByText(text).waitFor()
 const isFocused = locator => locator.evaluate(element => element === document.activeElement)
+// The fields that a screen reader calls invalid, with their descriptions.
+const causes = async () => Object.fromEntries(await dialog.locator('[aria-invalid=true]').evaluateAll(all => all.map(each => [each.name, each.ariaDescribedByElements[0].textContent])))
 const picture = async name => { if (process.env.MOLDAU_SCREENSHOTS) await page.screenshot({ path: `${process.env.MOLDAU_SCREENSHOTS}/${name}.png` }) }
 
 async function open(address, button, fields = {}) {
@@ -67,7 +69,13 @@ await step('a mistake keeps the dialog and what was typed', async () => {
   await picture('mistake')
   assert.equal(await field('name').inputValue(), 'orders')
   assert.ok(await isFocused(field('partitions')))
+  assert.deepEqual(await causes(), { partitions: await dialog.locator('.problem').innerText() })
   await field('partitions').fill('1')
+  await field('replicas').fill('many')
+  await press('Create')
+  await shows('has to be a number')
+  assert.deepEqual(Object.keys(await causes()), ['replicas'])
+  await field('replicas').fill('')
   await page.keyboard.press('Enter')
   await outcome('Topic orders is created')
   await shows('3 days')
@@ -154,10 +162,20 @@ await step('a page shows its age while it cannot be read, and recovers', async (
   await picture('stale')
   await page.unroute('**/groups')
   await refreshUntil(page.locator('header:has(#stale[hidden])'))
-  await page.goto(`${url}topic?name=later`)
-  await shows('This page cannot be shown')
-  run(['topic', 'create', 'later', '--partitions', '1'])
-  await refreshUntil(page.getByRole('heading', { name: 'Topic later' }))
+  for (const [address, topic, heading] of [['topic?name=', 'later', 'Topic'], ['tail?topic=', 'latest', 'Live tail of']]) {
+    await page.goto(url + address + topic)
+    await shows('This page cannot be shown')
+    run(['topic', 'create', topic, '--partitions', '1'])
+    await refreshUntil(page.getByRole('heading', { name: `${heading} ${topic}` }))
+  }
+})
+
+await step('a draft outlasts the end of a login', async () => {
+  await open('topic?name=later', 'Produce record', { value: 'a draft' })
+  await page.route('**/topic?name=later', route => route.fulfill({ status: 303, headers: { Location: 'topics' } }))
+  await refreshUntil(page.getByText('Your login has ended'))
+  assert.equal(await field('value').inputValue(), 'a draft')
+  await page.unroute('**/topic?name=later')
 })
 
 await step('the live tail follows a topic that is created again', async () => {

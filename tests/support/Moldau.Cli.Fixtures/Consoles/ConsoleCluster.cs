@@ -3,100 +3,109 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
-using Moldau.Client.Schemas;
+using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Runtime;
 using Moldau.Testing;
+using Moldau.Testing.Records;
 using Moldau.Web;
-using Moldau.Web.Schemas;
 
 namespace Moldau.Cli.Fixtures.Consoles;
 
-/// <summary>Runs a cluster for one test, with a console and a browser.</summary>
-internal sealed class ConsoleCluster : IAsyncDisposable
+/// <summary>Gives one test a console and a browser for a cluster of Moldau or Apache Kafka, and a client that prepares the cluster.</summary>
+internal class ConsoleCluster : IAsyncDisposable
 {
-    private readonly WebConsole console;
-    private readonly Dictionary<string, Producer> producers = [];
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private ConsoleCluster(TestKafka kafka, ConsoleOptions options, ClientOptions? client = null)
+    private readonly WebConsole console;
+    private readonly RecordExchange records;
+    private readonly Dictionary<string, Producer> producers = [];
+    private readonly IEnumerable<IAsyncDisposable> servers;
+
+    /// <summary>Initializes the client, and starts the console.</summary>
+    /// <param name="client">The options with which the console connects.</param>
+    /// <param name="options">The options of the console.</param>
+    /// <param name="servers">What is disposed after the console, in this order.</param>
+    public ConsoleCluster(ClientOptions client, ConsoleOptions options, params IEnumerable<IAsyncDisposable> servers)
     {
-        Kafka = kafka;
-        var address = new WebAddress(new SocketTransport().Listen("127.0.0.1", 0));
-        client ??= ClientOptions.For(kafka.BootstrapServers);
-        console = new WebConsole(address, client, Clock, NullLogger.Instance, options);
+        this.servers = servers;
+        Bootstrap = string.Join(',', client.BootstrapServers);
+        Client = KafkaClient.Create(Bootstrap);
+        records = new RecordExchange(Client, new TestKafkaOptions().Serdes, Patience, Poll.Real);
+        console = new WebConsole(new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)), client, Clock, NullLogger.Instance, options);
         Browser = new Browser(console.Url);
     }
 
-    public TestKafka Kafka { get; }
+    public string Bootstrap { get; }
+
+    public KafkaClient Client { get; }
 
     public Browser Browser { get; }
+
+    /// <summary>Gets the address of the console.</summary>
+    public string Url => console.Url;
+
+    /// <summary>Gets the address of the schema registry; empty if there is none.</summary>
+    public string RegistryUrl { get; init; } = "";
 
     /// <summary>Gets the clock of the console.</summary>
     public HurriedClock Clock { get; } = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static async Task<ConsoleCluster> StartAsync(int nodes = 1, ConsoleOptions? options = null) =>
-        new(await TestKafka.StartAsync(nodes), options ?? new ConsoleOptions());
-
-    /// <summary>Starts three nodes, of which a paused one stays registered, and a console with <see cref="WithoutTimeouts"/>.</summary>
-    public static async Task<ConsoleCluster> StartWithoutTimeoutsAsync(ConsoleOptions options)
+    /// <summary>Creates a topic, and waits until the brokers serve it.</summary>
+    public async Task CreateTopicAsync(string name, int partitions = 1, IReadOnlyDictionary<string, string>? configuration = null)
     {
-        Dictionary<string, string> configuration = new() { ["broker.session.timeout.ms"] = "3600000" };
-        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Nodes = 3, Configuration = configuration });
-        return new ConsoleCluster(kafka, options, WithoutTimeouts(kafka.BootstrapServers));
-    }
+        await records.CreateTopicAsync(name, partitions, configuration);
+        Assert.True(await Poll.Real.UntilAsync(IsServedAsync, Patience), $"{name} is not served");
 
-    /// <summary>
-    /// Returns client options with timeouts that no test outlasts. Code that must not wait for them then hangs if it does, so that the test
-    /// need not measure its duration.
-    /// </summary>
-    public static ClientOptions WithoutTimeouts(string bootstrap) =>
-        ClientOptions.For(bootstrap) with
+        async Task<bool> IsServedAsync()
         {
-            RequestTimeout = TimeSpan.FromHours(1),
-            OperationTimeout = TimeSpan.FromHours(1),
-        };
-
-    public static async Task<ConsoleCluster> StartWithRegistryAsync()
-    {
-        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { SchemaRegistry = true });
-        var registry = new SchemaRegistryOptions { Addresses = [new Uri(kafka.SchemaRegistryUrl)] };
-        return new ConsoleCluster(kafka, new ConsoleOptions { Registry = RegistryRoute.To(registry) });
+            TopicPartition[] all = [.. Enumerable.Range(0, partitions).Select(each => new TopicPartition(name, each))];
+            return (await Client.Admin.Partitions.ListOffsetsAsync(all, OffsetSpec.Latest, cancellation: Cancellation)).All(static each =>
+                each.Error == ErrorCode.None
+            );
+        }
     }
-
-    /// <summary>Starts a node with an authorizer and a registry, whose console acts as a super user.</summary>
-    public static async Task<ConsoleCluster> StartWithEverythingAsync(ConsoleOptions options)
-    {
-        Dictionary<string, string> configuration = new()
-        {
-            ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            ["super.users"] = "User:ANONYMOUS",
-        };
-        TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { SchemaRegistry = true, Configuration = configuration });
-        var registry = new SchemaRegistryOptions { Addresses = [new Uri(kafka.SchemaRegistryUrl)] };
-        return new ConsoleCluster(kafka, options with { Registry = RegistryRoute.To(registry) });
-    }
-
-    /// <summary>Commits an offset of partition 0, which creates the group.</summary>
-    public Task CommitAsync(string group, string topic, long offset) =>
-        Kafka.Client.Admin.Groups.AlterOffsetsAsync(group, [new CommittedOffset(new TopicPartition(topic, 0), offset)], Cancellation);
 
     /// <summary>Creates a topic with the replicas of each partition.</summary>
     public async Task CreateAsync(string topic, params int[][] replicas) =>
-        (await Kafka.Client.Admin.Topics.CreateAsync([new NewTopic(topic) { Assignment = replicas }], cancellation: Cancellation))[0]
+        (await Client.Admin.Topics.CreateAsync([new NewTopic(topic) { Assignment = replicas }], cancellation: Cancellation))[0]
             .ThrowIfFailed();
+
+    /// <inheritdoc cref="TestKafka.ProduceAsync(ProducerRecord)"/>
+    public Task<DeliveryReport> ProduceAsync(ProducerRecord record) => records.ProduceAsync(record);
+
+    /// <inheritdoc cref="TestKafka.ProduceAsync(string, string, string)"/>
+    public Task<DeliveryReport> ProduceAsync(string topic, string? key, string? value) => records.ProduceAsync(topic, key, value);
+
+    /// <inheritdoc cref="TestKafka.ReadAllAsync"/>
+    public Task<IReadOnlyList<TestRecord>> ReadAllAsync(string topic) => records.ReadAllAsync(topic);
+
+    /// <summary>Commits an offset of partition 0, which creates the group.</summary>
+    public async Task CommitAsync(string group, string topic, long offset)
+    {
+        CommittedOffset[] offsets = [new(new TopicPartition(topic, 0), offset)];
+        Assert.Equal(ErrorCode.None, Assert.Single(await Client.Admin.Groups.AlterOffsetsAsync(group, offsets, Cancellation)).Error);
+    }
 
     /// <summary>Begins a transaction and writes records to partition 0 in it. Its producer lives as long as the cluster.</summary>
     public async Task<Transaction> BeginAsync(string id, string topic, params string[] values)
     {
         if (!producers.TryGetValue(id, out Producer? producer))
-            producers[id] = producer = new Producer(Kafka.Client, new ProducerOptions { TransactionalId = id });
+            producers[id] = producer = new Producer(Client, new ProducerOptions { TransactionalId = id });
         Transaction transaction = await producer.BeginTransactionAsync(cancellation: Cancellation);
         foreach (string value in values)
             await transaction.ProduceAsync(new ProducerRecord(topic, Encoding.UTF8.GetBytes(value)) { Partition = 0 }, Cancellation);
         return transaction;
     }
+
+    /// <summary>Runs a command against the cluster.</summary>
+    public Task<Finished> RunAsync(params string[] arguments) => RunWithInputAsync(null, arguments);
+
+    /// <summary>Runs a command against the cluster with text on its standard input.</summary>
+    public Task<Finished> RunWithInputAsync(string? input, params string[] arguments) =>
+        ChildProcess.RunAsync(MoldauCli.Executable, [.. arguments, "--bootstrap", Bootstrap], input, token: Cancellation);
 
     public async ValueTask DisposeAsync()
     {
@@ -104,6 +113,9 @@ internal sealed class ConsoleCluster : IAsyncDisposable
         await console.DisposeAsync();
         foreach (Producer producer in producers.Values)
             await producer.DisposeAsync();
-        await Kafka.DisposeAsync();
+        await records.DisposeAsync();
+        await Client.DisposeAsync();
+        foreach (IAsyncDisposable server in servers)
+            await server.DisposeAsync();
     }
 }

@@ -41,17 +41,21 @@ internal static partial class PageText
     public static string ValueOf(string page, string name) =>
         WebUtility.HtmlDecode(Regex.Match(page, $"<input[^>]* name=\"{Regex.Escape(name)}\"[^>]* value=\"([^\"]*)\"").Groups[1].Value);
 
-    /// <summary>Returns the name of the field beside which a mistake stands, and its text; empty texts if there is none.</summary>
+    /// <summary>Returns the name of the field that is marked as invalid, and the cause that is tied to it; empty texts if there is none.</summary>
     public static (string Field, string Message) Mistake(string page)
     {
         Match found = Problem().Match(page);
-        return (found.Groups[1].Value, Of(found.Groups[2].Value));
+        return (found.Groups["field"].Value, Of(found.Groups["cause"].Value));
     }
 
     /// <summary>Returns what the form has done that has led to a page; empty if none has.</summary>
     public static string Outcome(string page) => Of(OutcomeBlock().Match(page).Value);
 
-    [GeneratedRegex("name=\"([^\"]+)\"(?:(?!<label| name=).)*?<span class=\"problem\"[^>]*>(.*?)</span>", RegexOptions.Singleline)]
+    [GeneratedRegex(
+        "name=\"(?<field>[^\"]+)\"[^<>]* aria-invalid=\"true\" aria-describedby=\"(?<id>[^\"]+)\""
+            + "(?:(?!<label).)*?<span class=\"problem\" id=\"\\k<id>\"[^>]*>(?<cause>.*?)</span>",
+        RegexOptions.Singleline
+    )]
     private static partial Regex Problem();
 
     [GeneratedRegex("<div id=\"outcome\".*?</div>", RegexOptions.Singleline)]
