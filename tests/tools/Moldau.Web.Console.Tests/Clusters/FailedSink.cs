@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Moldau.Operations.Connectors;
 using Moldau.Processes;
+using Moldau.Protocol;
 
 namespace Moldau.Web.Tests.Clusters;
 
