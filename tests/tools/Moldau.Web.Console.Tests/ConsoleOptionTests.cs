@@ -54,6 +54,14 @@ public sealed class ConsoleOptionTests(MoldauCli cli)
     }
 
     [Fact]
+    public void The_benchmark_of_pages_requests_each_page()
+    {
+        string cell = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "bench/Load/Compare/Cells/ConsolePagesCell.cs"));
+
+        Assert.All([.. ConsolePages.All.Keys, "/records", "/export", "/value"], path => Assert.Matches($"\"{path[1..]}[?\"]", cell));
+    }
+
+    [Fact]
     public void The_console_has_each_colour_that_the_configuration_accepts()
     {
         string row = File.ReadLines(Path.Combine(RepositoryFolder.Root, "docs/reference/configuration.md"))
