@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Load.Compare.Brokers;
@@ -16,7 +17,7 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class ConsolePagesCell()
     : LifeCell(
         "console-pages",
-        "each page of the console with 1,000 topics, groups, subjects, users, ACLs and quotas, 200 partitions, and JSON records of 60 KB and 1 MB",
+        "each page of the console with 1,000 topics, groups, subjects, users, ACLs, quotas and clients, 200 partitions, and JSON records of 60 KB and 1 MB",
         [.. Pages.SelectMany(static page => (Figure[])[new($"ms for {page.Name}"), new($"growth of {page.Name}")])]
     )
 {
@@ -25,23 +26,27 @@ internal sealed class ConsolePagesCell()
         UsualPartitions = 20,
         UsualRecordBytes = 6000,
         LargestRecordBytes = 1_000_000,
-        Requests = 11;
+        Requests = 11,
+        ParallelClients = 16;
 
     private static readonly TimeSpan LongestPreparation = TimeSpan.FromMinutes(3),
         PollPause = TimeSpan.FromMilliseconds(200);
 
-    // {0} is the name of the topic, group, subject, table, mirror and connector of one size.
+    // {0} is the name of the group, subject, table, mirror and connector of one size, and of a topic that grows in partitions. The topic
+    // large-{0} grows in the size of its records. One that grew in both would have a hundred times the data.
     private static readonly (string Name, string Address)[] Pages =
     [
-        ("a record of 1 MB", "record?topic={0}&partition=1&offset=0"),
-        ("a record of 60 KB", "record?topic={0}&partition=0&offset=0"),
-        ("records", "records?topic={0}"),
-        ("a search", "records?topic={0}&where=id%3D1&columns=id,items[*].sku"),
-        ("the live tail", "tail?topic={0}"),
-        ("a download", "export?topic={0}"),
+        ("a record of 1 MB", "record?topic=large-{0}&partition=1&offset=0"),
+        ("a record of 60 KB", "record?topic=large-{0}&partition=0&offset=0"),
+        ("the download of a value", "value?topic=large-{0}&partition=1&offset=0"),
+        .. PagesOfRecords("{0}", "many partitions"),
+        .. PagesOfRecords("large-{0}", "large records"),
+        .. PagesOfRecords("both-{0}", "BOTH"),
+        ("the choice of a topic", "records"),
         ("the overview", ""),
         ("topics", "topics"),
         ("sorted topics", "topics?sort=-bytes"),
+        ("a search for topics", "topics?q=many-1"),
         ("a topic", "topic?name={0}"),
         ("groups", "groups"),
         ("a group", "group?id={0}"),
@@ -53,6 +58,7 @@ internal sealed class ConsolePagesCell()
         ("a mirror", "mirror?name={0}"),
         ("a connector", "connector?name={0}"),
         ("a broker", "broker?id=1"),
+        ("clients", "clients?all=1"),
         ("a client", "client?id=moldau-console"),
         ("an access check", "access?user=user-0&operation=read&resource=many-0"),
         .. from page in (string[])
@@ -61,7 +67,6 @@ internal sealed class ConsolePagesCell()
                 "quotas",
                 "usage",
                 "brokers",
-                "clients",
                 "events",
                 "transactions",
                 "reassignments",
@@ -105,13 +110,22 @@ internal sealed class ConsolePagesCell()
 
         async Task<double[]> MeasureRoundAsync(string name, int present, int factor)
         {
-            await AddManyAsync(broker.Client.Admin, registry, present, Usual * factor);
+            await AddManyAsync(broker, registry, present, Usual * factor);
             await AddLargeAsync(broker, registry, name, factor);
             await services.AddAsync(name, factor);
             await UntilShownAsync(browser, name, ConsoleServices.Usual * factor);
+            Console.Error.WriteLine($"BOTH {name} ready {DateTime.UtcNow:T}");
             return await TimeAsync(browser, name);
         }
     }
+
+    private static (string Name, string Address)[] PagesOfRecords(string topic, string kind) =>
+        [
+            ($"the list of {kind}", $"records?topic={topic}"),
+            ($"a search in {kind}", $"records?topic={topic}&where=id%3D1&columns=id,items[*].sku"),
+            ($"the live tail of {kind}", $"tail?topic={topic}"),
+            ($"the download of {kind}", $"export?topic={topic}"),
+        ];
 
     private static async Task UntilAsync(HttpClient client, string address, string text)
     {
@@ -160,52 +174,58 @@ internal sealed class ConsolePagesCell()
             }
 
             medians.Add(Spread.Of(times)!.Median);
+            Console.Error.WriteLine($"BOTH {name} {address} {medians[^1]:0.0}");
         }
 
         return [.. medians];
     }
 
-    private static async Task AddManyAsync(AdminClient admin, HttpClient registry, int from, int to)
+    private static async Task AddManyAsync(BrokerUnderTest broker, HttpClient registry, int from, int to)
     {
+        AdminClient admin = broker.Client.Admin;
         int[] numbers = [.. Enumerable.Range(from, to - from)];
         foreach (TopicCreation made in await admin.Topics.CreateAsync([.. numbers.Select(static i => new NewTopic($"many-{i}", 1, 1))]))
             made.ThrowIfFailed();
         await admin.Acls.CreateAsync([
             .. numbers.Select(static i => new AclEntry(ResourceType.Topic, $"many-{i}", $"User:user-{i}", AclOperation.Read)),
         ]);
-        foreach (int i in numbers)
+        await Parallel.ForEachAsync(numbers, new ParallelOptions { MaxDegreeOfParallelism = ParallelClients }, async (i, token) =>
         {
-            await admin.Groups.AlterOffsetsAsync($"group-{i}", [new CommittedOffset(new TopicPartition($"many-{i}", 0), 0)]);
-            await admin.ScramUsers.SetAsync($"user-{i}", "password");
-            await admin.Quotas.AlterAsync(
+            await using KafkaClient client = KafkaClient.Create(ClientOptions.For(broker.Bootstrap) with { ClientId = $"client-{i}" });
+            await client.Admin.Groups.AlterOffsetsAsync($"group-{i}", [new CommittedOffset(new TopicPartition($"many-{i}", 0), 0)], token);
+            await client.Admin.ScramUsers.SetAsync($"user-{i}", "password", cancellation: token);
+            await client.Admin.Quotas.AlterAsync(
                 [new(QuotaEntityType.User, $"user-{i}")],
-                new Dictionary<string, double?> { ["producer_byte_rate"] = 1e6 }
+                new Dictionary<string, double?> { ["producer_byte_rate"] = 1e6 },
+                cancellation: token
             );
             await RegisterAsync(registry, $"many-{i}-value", fields: 1);
-        }
+        });
     }
 
-    // A topic, a group and a subject of one name, whose sizes are multiples of the usual ones.
+    // Two topics, a group and a subject, whose sizes are multiples of the usual ones.
     private static async Task AddLargeAsync(BrokerUnderTest broker, HttpClient registry, string name, int factor)
     {
-        AdminClient admin = broker.Client.Admin;
         int partitions = UsualPartitions * factor;
-        (await admin.Topics.CreateAsync([new NewTopic(name, partitions, 1)]))[0].ThrowIfFailed();
-        await using (var producer = new Producer(broker.Client))
-        {
-            for (int i = 0; i < partitions; i++)
-            {
-                int bytes = i == 1 ? LargestRecordBytes / Factor * factor : UsualRecordBytes * factor;
-                await producer.ProduceAsync(new ProducerRecord(name, JsonOf(i, bytes)) { Partition = i });
-            }
-        }
-
-        await admin.Groups.AlterOffsetsAsync(
+        await AddTopicAsync(broker, name, partitions, static _ => UsualRecordBytes);
+        await AddTopicAsync(broker, $"large-{name}", UsualPartitions, i => (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor);
+        await AddTopicAsync(broker, $"both-{name}", partitions, i => (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor); // BOTH
+        await broker.Client.Admin.Groups.AlterOffsetsAsync(
             name,
             [.. Enumerable.Range(0, partitions).Select(i => new CommittedOffset(new TopicPartition(name, i), 0))]
         );
         await RegisterAsync(registry, name, Usual * factor - 1);
         await RegisterAsync(registry, name, Usual * factor);
+    }
+
+    // Each partition gets one record.
+    private static async Task AddTopicAsync(BrokerUnderTest broker, string name, int partitions, Func<int, int> bytesOf)
+    {
+        (await broker.Client.Admin.Topics.CreateAsync([new NewTopic(name, partitions, 1)]))[0].ThrowIfFailed();
+        await using var producer = new Producer(broker.Client);
+        await Task.WhenAll(
+            Enumerable.Range(0, partitions).Select(i => producer.ProduceAsync(new ProducerRecord(name, JsonOf(i, bytesOf(i))) { Partition = i }))
+        );
     }
 
     // Short tokens, of which each becomes an element of the page.
