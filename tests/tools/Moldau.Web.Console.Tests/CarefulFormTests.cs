@@ -269,6 +269,7 @@ public abstract class CarefulFormTests(ClusterSource clusters) : IAsyncLifetime
         AclEntry literal = new(ResourceType.Group, "team*", "User:starred", AclOperation.Read),
             prefixed = literal with { ResourceName = "team", Pattern = PatternType.Prefixed };
         await Admin.Acls.CreateAsync([prefixed, literal], Cancellation);
+        await Browser.UntilAsync("users", static page => PageText.Rows(page).Length == 2);
 
         await Browser.ActAsync("delete-permission", Actions.AclActions.SubjectsOf(literal));
 

@@ -62,19 +62,7 @@ internal sealed class ConsolePagesCell()
         ("a client", "client?id=moldau-console"),
         ("an access check", "access?user=user-0&operation=read&resource=many-0"),
         .. from page in (string[])
-            [
-                "users",
-                "quotas",
-                "usage",
-                "brokers",
-                "events",
-                "transactions",
-                "reassignments",
-                "backup",
-                "tables",
-                "mirrors",
-                "connectors",
-            ]
+            ["users", "quotas", "usage", "brokers", "events", "transactions", "reassignments", "backup", "tables", "mirrors", "connectors"]
         select (page, page),
     ];
 
@@ -208,7 +196,9 @@ internal sealed class ConsolePagesCell()
     {
         int partitions = UsualPartitions * factor;
         await AddTopicAsync(broker, name, partitions, static _ => UsualRecordBytes);
-        await AddTopicAsync(broker, $"large-{name}", UsualPartitions, i => (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor);
+        await AddTopicAsync(broker, $"large-{name}", UsualPartitions, i =>
+            (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor
+        );
         await AddTopicAsync(broker, $"both-{name}", partitions, i => (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor); // BOTH
         await broker.Client.Admin.Groups.AlterOffsetsAsync(
             name,
@@ -224,7 +214,9 @@ internal sealed class ConsolePagesCell()
         (await broker.Client.Admin.Topics.CreateAsync([new NewTopic(name, partitions, 1)]))[0].ThrowIfFailed();
         await using var producer = new Producer(broker.Client);
         await Task.WhenAll(
-            Enumerable.Range(0, partitions).Select(i => producer.ProduceAsync(new ProducerRecord(name, JsonOf(i, bytesOf(i))) { Partition = i }))
+            Enumerable
+                .Range(0, partitions)
+                .Select(i => producer.ProduceAsync(new ProducerRecord(name, JsonOf(i, bytesOf(i))) { Partition = i }))
         );
     }
 

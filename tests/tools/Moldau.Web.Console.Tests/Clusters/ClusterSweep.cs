@@ -84,9 +84,12 @@ internal sealed class ClusterSweep(AdminClient admin)
             admin.Quotas.AlterAsync(each.Entity, each.Values.ToDictionary(static limit => limit.Key, static _ => (double?)null))
         );
 
+    // The controller sets min.insync.replicas itself, and keeps it.
     private async Task<int> DeleteConfigsAsync() =>
         await ForEachAsync(
-            (await admin.Configs.DescribeAsync(AllBrokers)).Where(static each => each.Source == ConfigSource.DynamicDefaultBroker),
+            (await admin.Configs.DescribeAsync(AllBrokers)).Where(static each =>
+                each is { Source: ConfigSource.DynamicDefaultBroker, Name: not "min.insync.replicas" }
+            ),
             each => admin.Configs.AlterAsync(AllBrokers, [new ConfigChange(each.Name, ConfigOperation.Delete, null)])
         );
 }
