@@ -41,7 +41,6 @@ internal sealed class ConsolePagesCell()
         ("the download of a value", "value?topic=large-{0}&partition=1&offset=0"),
         .. PagesOfRecords("{0}", "many partitions"),
         .. PagesOfRecords("large-{0}", "large records"),
-        .. PagesOfRecords("both-{0}", "BOTH"),
         ("the choice of a topic", "records"),
         ("the overview", ""),
         ("topics", "topics"),
@@ -102,7 +101,6 @@ internal sealed class ConsolePagesCell()
             await AddLargeAsync(broker, registry, name, factor);
             await services.AddAsync(name, factor);
             await UntilShownAsync(browser, name, ConsoleServices.Usual * factor);
-            Console.Error.WriteLine($"BOTH {name} ready {DateTime.UtcNow:T}");
             return await TimeAsync(browser, name);
         }
     }
@@ -162,7 +160,6 @@ internal sealed class ConsolePagesCell()
             }
 
             medians.Add(Spread.Of(times)!.Median);
-            Console.Error.WriteLine($"BOTH {name} {address} {medians[^1]:0.0}");
         }
 
         return [.. medians];
@@ -199,7 +196,6 @@ internal sealed class ConsolePagesCell()
         await AddTopicAsync(broker, $"large-{name}", UsualPartitions, i =>
             (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor
         );
-        await AddTopicAsync(broker, $"both-{name}", partitions, i => (i == 1 ? LargestRecordBytes / Factor : UsualRecordBytes) * factor); // BOTH
         await broker.Client.Admin.Groups.AlterOffsetsAsync(
             name,
             [.. Enumerable.Range(0, partitions).Select(i => new CommittedOffset(new TopicPartition(name, i), 0))]
