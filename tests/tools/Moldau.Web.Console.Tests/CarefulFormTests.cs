@@ -90,6 +90,8 @@ public abstract class CarefulFormTests(ClusterSource clusters) : IAsyncLifetime
     [InlineData("add-permission", "user=ann,bob|operation=read|resource=topic:a|permission=deny", "user", "'User:ann,bob'")]
     [InlineData("set-broker", "broker=1|setting=log.retention.hours|value=1", "setting", "configuration of broker 1")]
     [InlineData("register-schema", "subject=broken|type=Avro|schema={", "schema", "Invalid schema")]
+    [InlineData("register-schema", "subject=blank|type=Avro|schema= ", "schema", "Schema is missing")]
+    [InlineData("register-schema", "subject=*|type=Avro|schema=\"int\"", "subject", "The specified subject")]
     public async Task A_mistake_stands_beside_the_field_that_has_it(string form, string typed, string field, string beginning)
     {
         (string, string)[] fields = [.. from each in typed.Split('|') let pair = each.Split('=', 2) select (pair[0], pair[1])];

@@ -14,6 +14,9 @@ internal static class SchemaActions
 {
     private const string Section = "schemas";
 
+    // The registry's code for a name that no subject can have.
+    private const int InvalidSubject = 42208;
+
     private static readonly Field Subject = Field.Subject("subject", "Subject");
 
     private static readonly Field Type = new("type", "Language", FieldKind.Choice)
@@ -73,7 +76,7 @@ internal static class SchemaActions
     public static SchemaDocument SchemaOf(FormRequest form) =>
         new(
             Enum.Parse<SchemaType>(form.Chosen(Type)),
-            form.Required("schema").Trim(),
+            form["schema"] is { Length: > 0 } typed ? typed : throw PageRequest.Mistake("schema", "Schema is missing."),
             form.Parse<SchemaReference[]>("references", static text =>
                 [
                     .. text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
@@ -110,7 +113,7 @@ internal static class SchemaActions
         }
         catch (SchemaRegistryException e) when (e.Status == 422)
         {
-            throw PageRequest.Mistake("schema", e.Message, 422);
+            throw PageRequest.Mistake(e.RegistryCode == InvalidSubject ? "subject" : "schema", e.Message, 422);
         }
     }
 
