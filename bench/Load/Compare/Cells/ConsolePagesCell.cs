@@ -101,6 +101,9 @@ internal sealed class ConsolePagesCell()
             await AddLargeAsync(broker, registry, name, factor);
             await services.AddAsync(name, factor);
             await UntilShownAsync(browser, name, ConsoleServices.Usual * factor);
+            // Compilation in the first round would hide the growth.
+            if (present == 0)
+                await TimeAsync(browser, name);
             return await TimeAsync(browser, name);
         }
     }
