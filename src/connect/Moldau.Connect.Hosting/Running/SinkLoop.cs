@@ -52,8 +52,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         this.task = task;
         this.client = client;
         errors = new(job);
-        string regex = job.Settings.Values.GetString("topics.regex");
-        pattern = regex.Length == 0 ? null : new JavaRegex(regex);
+        pattern = job.Settings.Sink.Pattern;
         ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector) with { OnRecordsLost = NoteMissed };
         // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
         consumer = new(client, pattern is null ? options : options with { AllowTopicCreation = false });
@@ -278,7 +277,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
             return;
         listedAt = Time.GetTimestamp();
         HashSet<string> topics = pattern is null
-            ? [.. job.Settings.Values.GetList("topics")]
+            ? [.. job.Settings.Sink.Topics]
             :
             [
                 .. from topic in await client.Admin.Topics.ListAsync(job.Abandoning)
