@@ -67,14 +67,16 @@ internal sealed class HttpServer(IListener listener, Func<HttpRequest, HttpReply
         )
             return false;
         Task<HttpHead?> reading = heads.ReadAsync();
-        if (!await InTimeAsync(reading, HttpLimits.RequestTime, connection) || await reading is not HttpHead head)
+        if (!await InTimeAsync(reading, HttpLimits.RequestTime, connection))
             return false;
-        var known = head.Value as HttpRequest;
+        HttpHead? head = await reading;
+        HttpRequest? known = head is HttpRequest parsed ? parsed : null;
         var reply = new ConnectionReply(connection, known) { ClosesConnection = known is null || IsLast(known) };
         Task answered = head switch
         {
             HttpRequest request => HttpRefusal.Of(request, Methods)?.SendAsync(reply) ?? answer(request, reply),
             HttpRefusal refusal => refusal.SendAsync(reply),
+            null => Task.CompletedTask,
         };
         return await InTimeAsync(answered, HttpLimits.AnswerTime, connection) && !reply.ClosesConnection;
     }
