@@ -13,7 +13,7 @@ internal sealed class PendingSchedules
 
     // Ordered by offset. No page is empty.
     private readonly List<List<Entry>> pages = [];
-    private readonly ScheduleIds ids = new();
+    private readonly ScheduleIdMap ids = new();
 
     public int Count { get; private set; }
 

@@ -5,7 +5,7 @@ namespace Moldau.Connect.Scheduling;
 /// It grows by adding a dictionary. One that resizes itself would leave more garbage than it has content, in the large object heap, which
 /// a quiet worker does not collect.
 /// </remarks>
-internal sealed class ScheduleIds
+internal sealed class ScheduleIdMap
 {
     private const int CapacityMin = 1024;
 
