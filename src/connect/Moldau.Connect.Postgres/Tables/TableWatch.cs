@@ -120,7 +120,7 @@ internal sealed class TableWatch
         Table? table = Survey.Find(relation.Oid);
         Table? owner = table is null ? null : Survey.OwnerOf(table);
         if (owner is not null && owner != table)
-            return Faults.WhyBlocked(owner) is null ? Target.Of(owner) : null;
+            return RouteToRoot(owner);
         if (isFirst)
             NoteIdentity(relation, commitLsn);
         if (!settings.Captures(relation.Schema, relation.Name))
@@ -210,6 +210,14 @@ internal sealed class TableWatch
     }
 
     private bool IsStreaming(Table table) => States.Find(table.FullName) is { Stores: not null } record && record.Oid == table.Oid;
+
+    private Target? RouteToRoot(Table root)
+    {
+        if (Faults.WhyBlocked(root) is not null)
+            return null;
+        States.NoteRecords(root.FullName);
+        return Target.Of(root);
+    }
 
     // A table that is renamed and renamed back between two surveys shows only in the stream.
     private void NoteIdentity(Relation relation, long commitLsn)
