@@ -412,7 +412,9 @@ public abstract class CarefulFormTests(ClusterSource clusters) : IAsyncLifetime
                 consumer.Acknowledge(job, job.Offset is 2 or 5 or 7 ? Acknowledgement.Release : Acknowledgement.Accept);
             await consumer.CommitAsync(Cancellation);
 
-            string[] row = Assert.Single(PageText.Rows(await Browser.UntilAsync($"group?id={topic}", "Waiting")), cells => cells[0] == topic);
+            string[] row = Assert.Single(PageText.Rows(await Browser.UntilAsync($"group?id={topic}", "Waiting")), cells =>
+                cells[0] == topic
+            );
 
             Assert.Equal(["0", "2", "3"], row[1..4]);
         }
