@@ -40,6 +40,8 @@ for round in $(seq 0 "$rounds"); do
     "$moldau" produce "$name$round" <"$work/records" >/dev/null
     [ "$round" -eq 0 ] || echo $((($(ticks) - before) * 1000 / $(getconf CLK_TCK))) >>"$work/$name.ms"
     "$moldau" topic delete "$name$round" --yes >/dev/null 2>&1
+    # Otherwise the removal of the files would count for the next topic.
+    while compgen -G "$work/$own/$name$round-*" >/dev/null; do sleep 0.1; done
   done
 done
 plain=$(median plain) ids=$(median ids) content=$(median content)
