@@ -27,18 +27,19 @@ declare -A configs=([ids]=confluent.value.schema.validation=true [content]=molda
 ticks() { awk '{ print $14 + $15 }' "/proc/$node/stat"; }
 median() { sort -n "$work/$1.ms" | sed -n "$(((rounds + 1) / 2))p"; }
 
-# The round 0 warms the nodes up.
-for round in $(seq 0 "$rounds"); do
+# In the first rounds, the JIT compiler takes up to half of a node's CPU time.
+warmups=5
+for round in $(seq $((warmups + rounds))); do
   for name in plain ids content ${baseline:+baseline}; do
     number=0
-    [ $name != baseline ] || number=1
+    [ "$name" != baseline ] || number=1
     node=${nodes[number]} own=$((port + 20 * number))
     export MOLDAU_BOOTSTRAP=127.0.0.1:$own
     "$moldau" topic create "$name$round" --config "${configs[$name]:-retention.ms=-1}" >/dev/null
     "$moldau" schema register "$name$round-value" "$work/r.avsc" --registry "http://127.0.0.1:$((own + 10))" >/dev/null
     before=$(ticks)
     "$moldau" produce "$name$round" <"$work/records" >/dev/null
-    [ "$round" -eq 0 ] || echo $((($(ticks) - before) * 1000 / $(getconf CLK_TCK))) >>"$work/$name.ms"
+    [ "$round" -le $warmups ] || echo $((($(ticks) - before) * 1000 / $(getconf CLK_TCK))) >>"$work/$name.ms"
     "$moldau" topic delete "$name$round" --yes >/dev/null 2>&1
     # Otherwise the removal of the files would count for the next topic.
     while compgen -G "$work/$own/$name$round-*" >/dev/null; do sleep 0.1; done
