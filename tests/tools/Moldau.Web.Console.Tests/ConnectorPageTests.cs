@@ -12,6 +12,23 @@ public sealed class ConnectorPageTests
 {
     private static readonly string Address = $"connector?name={Uri.EscapeDataString(JavaWorker.Name)}";
 
+    [Theory]
+    [InlineData("skipped_records", "running, has skipped")]
+    [InlineData("skipping_all_seconds", "skipping all records")]
+    [InlineData("missed_records", "running, has missed")]
+    public async Task A_running_sink_that_leaves_records_out_is_shown_as_such(string gauge, string state)
+    {
+        JavaWorker worker = new()
+        {
+            TaskState = "RUNNING",
+            Gauges = new() { [gauge] = 1 },
+        };
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(options: new() { Connect = worker.Open() });
+
+        Assert.Contains(state, await cluster.Browser.PageAsync("connectors"));
+        Assert.Contains(state, await cluster.Browser.PageAsync(Address));
+    }
+
     [Fact]
     public async Task A_failed_task_is_shown_with_its_root_cause_and_the_lag_of_its_sink()
     {

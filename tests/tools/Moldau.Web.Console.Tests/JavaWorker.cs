@@ -17,6 +17,9 @@ internal sealed class JavaWorker : HttpMessageHandler
     /// <summary>Gets the states of tables, which Moldau's worker adds to the status of a task.</summary>
     public JsonArray? Tables { get; init; }
 
+    /// <summary>Gets the figures that Moldau's worker adds there.</summary>
+    public JsonObject? Gauges { get; init; }
+
     /// <summary>Gets the requests that have changed something.</summary>
     public List<string> Orders { get; } = [];
 
@@ -65,6 +68,8 @@ internal sealed class JavaWorker : HttpMessageHandler
         };
         if (Tables is not null)
             task["tables"] = Tables.DeepClone();
+        if (Gauges is not null)
+            task["gauges"] = Gauges.DeepClone();
         if (TaskState == "FAILED")
             task["trace"] = $"ConnectException: Exiting\n\tat a\nCaused by: {Password} is refused\n\tat b";
         return new JsonObject

@@ -69,7 +69,7 @@ internal static class ConnectorsPage
     public static JobStatus WorstOf(ConnectorStatus connector) =>
         connector.Jobs.MaxBy(static job => (job.State == "FAILED", StateOf(job).Tone))!;
 
-    /// <summary>Returns the state of a job. One that runs is not good while it retries, skips records or lacks changes of a table.</summary>
+    /// <summary>Returns the state of a job. One that runs is not good while it retries, skips or misses records, or lacks changes of a table.</summary>
     public static Cell StateOf(JobStatus job) =>
         job.State switch
         {
@@ -78,6 +78,7 @@ internal static class ConnectorsPage
             not "RUNNING" => new Cell(job.State.ToLowerInvariant()) { Tone = Tone.Warning },
             _ when job.Gauges.GetValueOrDefault("incomplete_tables") > 0 => new Cell("tables incomplete") { Tone = Tone.Bad },
             _ when job.Gauges.GetValueOrDefault("skipping_all_seconds") > 0 => new Cell("skipping all records") { Tone = Tone.Bad },
+            _ when job.Gauges.GetValueOrDefault("missed_records") > 0 => new Cell("running, has missed") { Tone = Tone.Bad },
             _ when job.Cause.Length > 0 => new Cell("retrying") { Tone = Tone.Warning },
             _ when job.Gauges.GetValueOrDefault("skipped_records") > 0 => new Cell("running, has skipped") { Tone = Tone.Warning },
             _ => new Cell("running") { Tone = Tone.Good },
