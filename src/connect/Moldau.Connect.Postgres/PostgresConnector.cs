@@ -69,25 +69,10 @@ internal sealed class PostgresConnector : SourceConnector
             await publisher.CheckAsync(survey, cancellation);
         if (review.FindErrors().ToList() is [_, ..] errors)
             return errors;
-        List<ConfigProblem> warnings = [.. review.FindWarnings(), .. FindIncomplete(settings, survey, publisher)];
+        TableForecast forecast = new(settings, survey, publisher, context);
+        List<ConfigProblem> warnings = [.. review.FindWarnings(), .. forecast.FindIncomplete()];
         if (settings.IsStreaming && await new Slot(database, settings, context).FindSharingAsync(cancellation) is { } sharing)
             warnings.Add(sharing);
         return warnings;
-    }
-
-    // These are no errors, so that one table cannot keep a connector from getting a new password.
-    private static IEnumerable<ConfigProblem> FindIncomplete(Settings settings, Survey survey, Publisher publisher)
-    {
-        TableFaults faults = new(settings, survey, static _ => false);
-        foreach (Table table in survey.Captured)
-        {
-            bool isToBePublished =
-                settings.IsStreaming && table.IsLogged && publisher.Publishes(survey) && survey.Publication?.Covers(table) != true;
-            string? cause = isToBePublished ? publisher.Foresee(survey, table) : faults.WhyInterrupted(table) ?? faults.WhyFlawed(table);
-            if (settings.Snapshot.Includes(table.FullName))
-                cause ??= faults.WhyUnreadable(table);
-            if (cause is not null)
-                yield return new("table.include.list", $"{table} will be incomplete. {cause}", IsWarning: true);
-        }
     }
 }

@@ -17,6 +17,13 @@ public interface IConnectorContext
     /// <summary>Returns the full path of a file that a configuration names. Call it for each such file, because anyone with access to the REST API writes configurations.</summary>
     /// <exception cref="ConnectException">The file lies outside the worker's allowed paths.</exception>
     string AllowedPath(string path);
+
+    /// <summary>
+    /// Returns a recent offset that a source has committed for a partition, or null. It does not wait, and is meant for validation: a task
+    /// continues from <see cref="Sources.ISourceTaskContext.ReadOffsetAsync"/>.
+    /// </summary>
+    /// <exception cref="ConnectException">The offset is damaged.</exception>
+    IReadOnlyDictionary<string, object?>? PeekOffset(IReadOnlyDictionary<string, object?> partition) => null;
 }
 
 /// <summary>Represents the worker, as a task sees it. Its members are thread-safe.</summary>

@@ -28,6 +28,8 @@ internal sealed class SourceScript
 
     public Action<ConnectConfig, ISourceTaskContext> OnStart { get; set; } = static (_, _) => { };
 
+    public Action<IConnectorContext> OnValidate { get; set; } = static _ => { };
+
     public Func<Task> OnDispose { get; set; } = static () => Task.CompletedTask;
 
     public static Dictionary<string, object?> At(long offset) => new() { ["n"] = offset };
@@ -48,6 +50,16 @@ internal sealed class ScriptedSource(SourceScript script) : SourceConnector
             .Define("database.url", ConfigType.String, null, "An address.");
 
     public override SourceTask CreateTask() => new Scripted(script);
+
+    public override ValueTask<IReadOnlyList<ConfigProblem>> ValidateAsync(
+        ConnectConfig config,
+        IConnectorContext context,
+        CancellationToken cancellation
+    )
+    {
+        script.OnValidate(context);
+        return new([]);
+    }
 
     private sealed class Scripted(SourceScript script) : SourceTask
     {

@@ -59,6 +59,22 @@ public sealed class SourceTests
     }
 
     [Fact]
+    public async Task A_validation_sees_the_offset_of_its_own_connector()
+    {
+        await using Scene scene = await Scene.StartAsync();
+        await scene.RunAsync("s", Scripted);
+        scene.Source.Return(Record(7, "a"));
+        await scene.UntilOffsetsAsync("s", """{"n":7}""");
+        List<object?> seen = [];
+        scene.Source.OnValidate = context => seen.Add(context.PeekOffset(Partition)?["n"]);
+
+        await scene.PutAsync("s", Scripted, "database.url=other");
+        await scene.PutAsync("t", Scripted);
+
+        Assert.Equal([7L, null], seen);
+    }
+
+    [Fact]
     public async Task An_unreadable_offset_fails_the_task_instead_of_starting_it_again()
     {
         await using Scene scene = await Scene.StartAsync();

@@ -121,17 +121,23 @@ internal sealed class Capture(PostgresServer server, string name) : IAsyncDispos
             TopicPartitions = TopicPartitions,
         };
 
+    public SourceTaskDriver NewDriver(IReadOnlyDictionary<string, object?>? offset)
+    {
+        SourceTaskDriver driver = NewDriver();
+        driver.SetOffset(
+            new Dictionary<string, object?> { ["server"] = Config.GetValueOrDefault("topic.prefix") ?? Config["database.server.name"] },
+            offset
+        );
+        return driver;
+    }
+
     /// <summary>Ends the running task as a crash does, and starts one with the present keys, from the committed offset.</summary>
     public Task StartAsync() => StartFromAsync(Offset);
 
     public async Task StartFromAsync(IReadOnlyDictionary<string, object?>? offset)
     {
         await StopAsync();
-        Driver = NewDriver();
-        Driver.SetOffset(
-            new Dictionary<string, object?> { ["server"] = Config.GetValueOrDefault("topic.prefix") ?? Config["database.server.name"] },
-            offset
-        );
+        Driver = NewDriver(offset);
         await Driver.StartAsync(Token);
     }
 

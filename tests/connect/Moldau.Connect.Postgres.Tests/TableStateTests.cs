@@ -48,6 +48,36 @@ public sealed class TableStateTests(Servers servers)
     }
 
     [Theory]
+    [InlineData("INSERT INTO items VALUES (3)", "^$")]
+    [InlineData("CREATE TABLE later (id int PRIMARY KEY); ALTER PUBLICATION dbz_publication ADD TABLE later", "^$")]
+    [InlineData(
+        "DROP TABLE items; CREATE TABLE items (id int PRIMARY KEY); ALTER PUBLICATION dbz_publication ADD TABLE items",
+        "public.items will be incomplete.*Another table has taken this name"
+    )]
+    [InlineData(
+        "ALTER PUBLICATION dbz_publication DROP TABLE items; ALTER PUBLICATION dbz_publication ADD TABLE items",
+        "public.items will be incomplete.*has left the publication"
+    )]
+    [InlineData(
+        "CREATE TABLE notes AS SELECT 1 AS n; ALTER TABLE notes REPLICA IDENTITY FULL; ALTER PUBLICATION dbz_publication ADD TABLE notes",
+        "public.notes will be incomplete.*It has no key"
+    )]
+    public async Task Validation_compares_the_recorded_tables_with_the_catalog(string change, string warning)
+    {
+        await using Capture capture = await servers.NewAsync(Items, Filtered);
+        await capture.StartAsync();
+        await capture.SettleAsync();
+        IReadOnlyDictionary<string, object?>? offset = capture.Offset;
+        await capture.StopAsync();
+        await capture.SqlAsync(change);
+
+        IReadOnlyList<ConfigProblem> problems = await capture.NewDriver(offset).ValidateAsync(Token);
+
+        Assert.All(problems, static problem => Assert.True(problem.IsWarning));
+        Assert.Matches(warning, string.Concat(from problem in problems where problem.Key == "table.include.list" select problem.Message));
+    }
+
+    [Theory]
     [InlineData("ALTER TABLE items ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON items USING (id = 1)", "ALTER ROLE \\S+ BYPASSRLS")]
     [InlineData("REVOKE SELECT ON items FROM ROLE_NAME", "GRANT SELECT ON \\S+ TO \"\\w+\"")]
     public async Task A_table_that_the_role_cannot_read_whole_is_named_and_is_read_once_the_advice_is_followed(string sql, string advice)

@@ -37,6 +37,10 @@ internal sealed class JobContext(Worker worker, JobId job) : ITaskContext, ILogg
     public string AllowedPath(string path) => worker.Config.AllowedPath(path);
 
     /// <inheritdoc/>
+    public IReadOnlyDictionary<string, object?>? PeekOffset(IReadOnlyDictionary<string, object?> partition) =>
+        SourceOffsets.Peek(worker, job.Connector, partition);
+
+    /// <inheritdoc/>
     public void SetGauge(string name, long value)
     {
         if (Gauges.ContainsKey(name) || Gauges.Count < Limits.Names)

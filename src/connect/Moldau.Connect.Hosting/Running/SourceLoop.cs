@@ -73,6 +73,9 @@ internal sealed class SourceLoop : ISourceTaskContext, IAsyncDisposable
 
     public string AllowedPath(string path) => job.Context.AllowedPath(path);
 
+    public IReadOnlyDictionary<string, object?>? PeekOffset(IReadOnlyDictionary<string, object?> partition) =>
+        job.Context.PeekOffset(partition);
+
     public void SetGauge(string name, long value) => job.Context.SetGauge(name, value);
 
     public void ReportTables(IReadOnlyList<TableStatus> tables) => job.Context.SetTables(tables);

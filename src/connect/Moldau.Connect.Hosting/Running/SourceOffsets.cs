@@ -39,6 +39,19 @@ internal sealed class SourceOffsets : IAsyncDisposable
 
     private FollowedTopic<OffsetState> Primary => own ?? worker.Offsets;
 
+    /// <summary>Returns the offset of a partition as the worker has last read it from its own topic, or null.</summary>
+    public static IReadOnlyDictionary<string, object?>? Peek(
+        Worker worker,
+        string connector,
+        IReadOnlyDictionary<string, object?> partition
+    )
+    {
+        OffsetKey key = OffsetKey.Of(connector, OffsetJson.Write(partition));
+        return worker.Offsets.Follower.View?.State.Offsets.GetValueOrDefault(key) is { } stored
+            ? OffsetJson.Read(Parse(key, stored))
+            : null;
+    }
+
     /// <summary>Creates and reads the connector's own topic, if it has one.</summary>
     public Task StartAsync(CancellationToken cancellation) => own?.StartAsync(cancellation) ?? Task.CompletedTask;
 
@@ -50,7 +63,7 @@ internal sealed class SourceOffsets : IAsyncDisposable
         {
             OffsetState state = (await topic.Follower.ReadSettledAsync(cancellation)).State;
             foreach ((OffsetKey key, StoredOffset[] stored) in state.Offsets.Where(each => each.Key.Connector == connector))
-                found[key] = Parse(key, stored.MaxBy(static each => each.TimestampMs)!);
+                found[key] = Parse(key, stored);
         }
 
         return found;
@@ -113,11 +126,11 @@ internal sealed class SourceOffsets : IAsyncDisposable
         select new ProducerRecord(topic.Name, key, change.Value);
 
     // An offset that cannot be read must not count as none: the source would start again.
-    private static JsonElement Parse(OffsetKey key, StoredOffset stored)
+    private static JsonElement Parse(OffsetKey key, StoredOffset[] spellings)
     {
         try
         {
-            return JsonText.Parse(stored.Value);
+            return JsonText.Parse(spellings.MaxBy(static each => each.TimestampMs)!.Value);
         }
         catch (JsonException e)
         {

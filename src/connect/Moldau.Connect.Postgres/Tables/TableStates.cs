@@ -18,6 +18,9 @@ internal sealed class TableStates(Settings settings, TimeProvider time, CaptureS
 
     public TableRecord? Find(string table) => State.Tables.GetValueOrDefault(table);
 
+    /// <summary>Returns whether the changes of a table go to the topic of its name.</summary>
+    public bool IsStreaming(Table table) => Find(table.FullName) is { Stores: not null } record && record.Oid == table.Oid;
+
     public void Set(string table, TableRecord record) => State = State with { Tables = State.Tables.SetItem(table, record) };
 
     /// <summary>Changes the record of a table, if it has one.</summary>

@@ -40,7 +40,7 @@ internal sealed class TableWatch
 
     public bool IsDue => surveyedAt is not { } then || time.GetElapsedTime(then) >= Interval - settings.Tick;
 
-    public TableFaults FaultsIn(Survey survey) => new(settings, survey, IsStreaming);
+    public TableFaults FaultsIn(Survey survey) => new(settings, survey, States.IsStreaming);
 
     /// <summary>Records what has changed up to a survey.</summary>
     public void Compare(Survey survey)
@@ -94,7 +94,7 @@ internal sealed class TableWatch
     /// <summary>Records that a snapshot begins which reads all rows of some tables.</summary>
     public void NoteSnapshot(IEnumerable<Table> tables)
     {
-        HashSet<string> names = [.. tables.Where(IsStreaming).Select(static table => table.FullName)];
+        HashSet<string> names = [.. tables.Where(States.IsStreaming).Select(static table => table.FullName)];
         foreach (string name in names)
         {
             States.MarkRead(name);
@@ -208,8 +208,6 @@ internal sealed class TableWatch
                 States.Request(new(name));
         }
     }
-
-    private bool IsStreaming(Table table) => States.Find(table.FullName) is { Stores: not null } record && record.Oid == table.Oid;
 
     private Target? RouteToRoot(Table root)
     {

@@ -90,7 +90,11 @@ public sealed class SourceTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary
     public ValueTask<IReadOnlyDictionary<string, object?>?> ReadOffsetAsync(
         IReadOnlyDictionary<string, object?> partition,
         CancellationToken cancellation
-    ) => new(committed.GetValueOrDefault(Stored(partition)).Offset);
+    ) => new(PeekOffset(partition));
+
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<string, object?>? PeekOffset(IReadOnlyDictionary<string, object?> partition) =>
+        committed.GetValueOrDefault(Stored(partition)).Offset;
 
     /// <summary>Asks the task to read tables again.</summary>
     /// <exception cref="ConfigException">The task refuses the request.</exception>
