@@ -40,7 +40,7 @@ internal sealed class OpenFileSet(StorageSettings settings, FileNames names, int
             FilePlace own = place with { Part = part.Part };
             if (isDirect)
             {
-                Keep(open.Files.GetValueOrDefault(own) ?? Open(open, own, stem, offset), offset, encoded.BytesOf(part));
+                Keep(open.Find(own) ?? Open(open, own, stem, offset), offset, encoded.BytesOf(part));
                 continue;
             }
             open.Backlog ??= new("", 0, spool);
@@ -90,7 +90,7 @@ internal sealed class OpenFileSet(StorageSettings settings, FileNames names, int
                     yield return file;
             }
             previous = offset;
-            Keep(open.Files.GetValueOrDefault(place) ?? Open(open, place, names.StemOf(partition, place), offset), offset, record.Span);
+            Keep(open.Find(place) ?? Open(open, place, names.StemOf(partition, place), offset), offset, record.Span);
         }
     }
 

@@ -27,6 +27,10 @@ internal sealed class OpenPartition(long firstOffset, long firstTimeMs, long ope
     /// <summary>Gets or sets the records from the first one for which the task could open no further file.</summary>
     public OpenFile? Backlog { get; set; }
 
+    /// <summary>Returns the open file of a place, or null. Most records belong to the newest file, which is found without hashing its names.</summary>
+    public OpenFile? Find(FilePlace place) =>
+        Files.Count > 0 && Files.GetAt(Files.Count - 1) is var (newest, file) && newest == place ? file : Files.GetValueOrDefault(place);
+
     public Schema? SchemaOf(FilePart part) => schemas[(int)part].Schema;
 
     public void SetSchema(FilePart part, Schema? schema) => schemas[(int)part] = (true, schema);

@@ -165,7 +165,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         encoder.Encode(record, rotation.Fit(hasElapsed ? null : open, record));
         string folder = record.Value is null ? settings.TombstoneFolder : settings.Partitioner.FolderOf(record, timeMs);
         FilePlace place = new(record.Topic, folder, encoder.Parts[0].Part);
-        string stem = open?.Files.GetValueOrDefault(place)?.Stem ?? await PrepareFileAsync(record, place, cancellation);
+        string stem = open?.Find(place)?.Stem ?? await PrepareFileAsync(record, place, cancellation);
         // Only a record that will be written may end files, or a dead letter would shift their ends.
         if (open is not null && (hasElapsed || !Takes(open)))
         {
