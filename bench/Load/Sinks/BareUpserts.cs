@@ -9,7 +9,7 @@ namespace Moldau.Load.Sinks;
 internal sealed class BareUpserts(NpgsqlConnection connection)
 {
     // The sink's transactions have the records of one poll.
-    private const int TransactionRows = 500;
+    private const int TransactionRows = 1000;
 
     private const string Conflict =
         "ON CONFLICT (key) DO UPDATE SET id = EXCLUDED.id, customer = EXCLUDED.customer, status = EXCLUDED.status, "

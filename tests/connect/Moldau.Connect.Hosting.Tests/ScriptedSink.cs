@@ -10,6 +10,11 @@ internal sealed class SinkScript
 {
     public ConcurrentQueue<SinkRecord> Records { get; } = [];
 
+    /// <summary>Gets the number of records in each call of the task.</summary>
+    public ConcurrentQueue<int> Batches { get; } = [];
+
+    public int? BatchRecords { get; set; }
+
     public string[] Values => [.. Records.Select(static record => $"{record.Value}")];
 
     /// <summary>Gets or sets what precedes the storing of a record. A <see cref="DataException"/> is reported as the record's fault.</summary>
@@ -26,6 +31,8 @@ internal sealed class ScriptedSink(SinkScript script) : SinkConnector
     public override ConfigDef Config { get; } = new();
 
     public override SinkTask CreateTask() => new Scripted(script);
+
+    public override int? BatchRecords(ConnectConfig config) => script.BatchRecords;
 
     private sealed class Scripted(SinkScript script) : SinkTask
     {
@@ -46,6 +53,7 @@ internal sealed class ScriptedSink(SinkScript script) : SinkConnector
 
         public override async ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation)
         {
+            script.Batches.Enqueue(records.Count);
             foreach (SinkRecord record in records)
             {
                 try

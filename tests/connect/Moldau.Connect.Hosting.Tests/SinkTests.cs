@@ -23,6 +23,24 @@ public sealed class SinkTests
         "errors.retry.delay.max.ms=20",
     ];
 
+    [Theory]
+    [InlineData(null, "tasks.max=1", 500)]
+    [InlineData(7, "tasks.max=1", 500)]
+    [InlineData(700, "tasks.max=1", 700)]
+    [InlineData(700, "consumer.override.max.poll.records=100", 100)]
+    public async Task A_task_gets_as_many_records_at_once_as_it_can_write_unless_polls_are_limited(int? wanted, string setting, int largest)
+    {
+        await using Scene scene = await StartAsync("first");
+        await using Producer producer = new(scene.Kafka.Client);
+        await producer.ProduceAllAsync(Enumerable.Repeat(new ProducerRecord("in", "x"u8.ToArray()), 999), Scene.Cancellation);
+        scene.Sink.BatchRecords = wanted;
+
+        await scene.RunAsync("k", Scripted, "topics=in", setting);
+
+        await Scene.UntilAsync(() => scene.Sink.Records.Count == 1000);
+        Assert.Equal(largest, scene.Sink.Batches.Max());
+    }
+
     [Fact]
     public async Task Only_what_the_task_calls_durable_is_committed_and_never_more_than_it_has_got()
     {

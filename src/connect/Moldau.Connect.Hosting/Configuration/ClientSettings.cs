@@ -71,21 +71,29 @@ internal sealed class ClientSettings(WorkerConfig worker, Properties connector)
         Read(Producer, properties => properties.ApplyTo(defaults) with { TransactionalId = defaults.TransactionalId });
 
     /// <summary>Returns the options of a sink's consumer.</summary>
-    public ConsumerOptions ConsumerOptions(string connectorName) =>
-        Read(Consumer, properties => properties.ApplyTo(ConsumerDefaults(connectorName, properties)) with { AutoCommit = false });
+    /// <param name="connectorName">The name of the sink.</param>
+    /// <param name="batchRecords">Its <see cref="Sinks.SinkConnector.BatchRecords"/>.</param>
+    public ConsumerOptions ConsumerOptions(string connectorName, int? batchRecords = null) =>
+        Read(Consumer, properties =>
+            properties.ApplyTo(ConsumerDefaults(connectorName, batchRecords, properties)) with
+            {
+                AutoCommit = false,
+            }
+        );
 
     private ClientOptions ClusterOf(KafkaProperties properties) =>
         properties["bootstrap.servers"] is { } servers
             ? ClientOptions.For(servers)
             : new() { BootstrapServers = worker.Client.BootstrapServers };
 
-    private ConsumerOptions ConsumerDefaults(string connectorName, KafkaProperties properties) =>
+    private ConsumerOptions ConsumerDefaults(string connectorName, int? batchRecords, KafkaProperties properties) =>
         new()
         {
             GroupId = $"connect-{connectorName}",
             OffsetReset = OffsetReset.Earliest,
             IsolationLevel = IsolationLevel.ReadUncommitted,
             CommitStart = true,
+            PollRecordsMax = Math.Max(batchRecords ?? 0, new ConsumerOptions().PollRecordsMax),
             // A task that has moved from a dead worker gets its partitions only when its earlier consumer has timed out.
             SessionTimeout = properties["heartbeat.interval.ms"] is null
                 ? worker.Group.SessionTimeout

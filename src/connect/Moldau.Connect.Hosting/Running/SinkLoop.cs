@@ -44,16 +44,17 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     private long committedAt;
     private volatile bool isCommitRequested;
 
-    private SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic deadLetters, SinkTask task, KafkaClient client)
+    private SinkLoop(JobRunner job, RecordCodec codec, DeadLetterTopic deadLetters, SinkConnector connector, KafkaClient client)
     {
         this.job = job;
         this.codec = codec;
         this.deadLetters = deadLetters;
-        this.task = task;
         this.client = client;
         errors = new(job);
         pattern = job.Settings.Sink.Pattern;
-        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector) with { OnRecordsLost = NoteMissed };
+        task = connector.CreateTask();
+        int? batchRecords = connector.BatchRecords(job.Settings.PluginValues);
+        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector, batchRecords) with { OnRecordsLost = NoteMissed };
         // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
         consumer = new(client, pattern is null ? options : options with { AllowTopicCreation = false });
         GroupId = options.GroupId!;
@@ -85,7 +86,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
             settings.Clients.Client(ClientSettings.Consumer, $"connector-consumer-{job.Id.ToKey()}")
         );
         await using var connector = (SinkConnector)settings.CreateConnector();
-        await new SinkLoop(job, codec, deadLetters, connector.CreateTask(), client).RunTaskAsync();
+        await new SinkLoop(job, codec, deadLetters, connector, client).RunTaskAsync();
     }
 
     public string AllowedPath(string path) => job.Context.AllowedPath(path);

@@ -7,7 +7,12 @@ namespace Moldau.Connect.Sinks.Jdbc;
 /// <summary>Writes records as rows of PostgreSQL. Confluent's and Debezium's classes differ only in their keys.</summary>
 internal abstract class PostgresSinkConnector : SinkConnector
 {
+    // Each transaction costs a flush and the planning of its statements. With more records, the garbage collector costs more than that saves.
+    private const int PolledRecordsMax = 1000;
+
     public override SinkTask CreateTask() => new JdbcSinkTask(this);
+
+    public override int? BatchRecords(ConnectConfig config) => Math.Min(SettingsOf(config).BatchSize, PolledRecordsMax);
 
     public override ValueTask<IReadOnlyList<ConfigProblem>> ValidateAsync(
         ConnectConfig config,

@@ -10,6 +10,12 @@ public abstract class SinkConnector : Connector
     public abstract SinkTask CreateTask();
 
     /// <summary>
+    /// Returns how many records a task can write at once, or null. The worker then puts that many if they have arrived, and if that is more
+    /// than a consumer's default. A configured <c>max.poll.records</c> takes precedence.
+    /// </summary>
+    public virtual int? BatchRecords(ConnectConfig config) => null;
+
+    /// <summary>
     /// Checks offsets that a user wants to store or remove (null) while the connector is stopped, and adapts the other system to them. It may
     /// be called again with the same offsets.
     /// </summary>
