@@ -28,9 +28,10 @@ ticks() { awk '{ print $14 + $15 }' "/proc/$node/stat"; }
 median() { sort -n "$work/$1.ms" | sed -n "$(((rounds + 1) / 2))p"; }
 
 # In the first rounds, the JIT compiler takes up to half of a node's CPU time.
-warmups=5
+warmups=5 names="plain ids content ${baseline:+baseline}"
 for round in $(seq $((warmups + rounds))); do
-  for name in plain ids content ${baseline:+baseline}; do
+  # The order changes, so that no topic always inherits the state of the same other one.
+  for name in $(xargs shuf -e <<<"$names"); do
     number=0
     [ "$name" != baseline ] || number=1
     node=${nodes[number]} own=$((port + 20 * number))

@@ -16,12 +16,14 @@ public interface IRecordCheck
 public readonly ref struct CheckedRecord
 {
     private readonly ReadOnlySpan<byte> records;
-    private readonly RecordLayout layout;
 
-    internal CheckedRecord(ReadOnlySpan<byte> records, scoped in RecordLayout layout)
+    // A copy of the fields that the walk has just written would cost more than the check of an id.
+    private readonly ref readonly RecordLayout layout;
+
+    internal CheckedRecord(ReadOnlySpan<byte> records, in RecordLayout layout)
     {
         this.records = records;
-        this.layout = layout;
+        this.layout = ref layout;
     }
 
     /// <summary>Gets the key. Returns false if it is null.</summary>
