@@ -40,6 +40,8 @@ internal sealed class PartCheck(SchemaView view, string topic, string part, Subj
             ? null
             : Check(data, marked, isInHeader);
 
+    // Inlined, its variables would be cleared for each record, also for those that need no check.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private string? Check(ReadOnlySpan<byte> data, ReadOnlySpan<byte> marked, bool isInHeader)
     {
         if (!TryReadId(ref marked, out SchemaId id))
