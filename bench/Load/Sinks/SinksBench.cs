@@ -35,7 +35,7 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
 
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
             `{command}{(earlier is null ? "" : " --earlier PROGRAM")}`: {options.Records
-                / 1_000_000} million orders into MinIO, and {Ingest.Figure(Upserts)} upserts into PostgreSQL. Each figure is the median of {options.Rounds} runs.
+                / 1_000_000} million orders into MinIO, and {Ingest.Figure(Upserts)} upserts into PostgreSQL. Each figure, also a ratio, is the median of {options.Rounds} rounds.
 
             | | sink | peer | ratio |
             |---|---:|---:|---:|
@@ -64,7 +64,7 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
         foreach (Writer peer in writers[1..])
         {
             Compare("Parquet", writers[0], peer);
-            Row("… peak resident memory (MB)", writers[0].Runs[^1].PeakBytes / 1e6, peer.Runs[^1].PeakBytes / 1e6);
+            Row("… peak resident memory (MB)", writers[0].Runs[^1..], peer.Runs[^1..], static run => run.PeakBytes / 1e6);
         }
     }
 
@@ -119,7 +119,8 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
             await writer.WriteAsync(warmup, 0);
         for (int round = 1; round <= options.Rounds; round++)
         {
-            foreach (Writer writer in writers)
+            // The last writer leaves work to its destination, which must not always slow down the same other one.
+            foreach (Writer writer in round % 2 == 1 ? writers : [writers[1], writers[0], .. writers[2..]])
                 writer.Runs.Add(await writer.WriteAsync(topic, round));
             Console.WriteLine(
                 $"{topic.Name} {round}: {Latest(static run => run.RowsPerSecond)} rows/s, {Latest(static run => run.SecondsPerMillion)} s of CPU time per million"
@@ -131,23 +132,23 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
 
     private void Compare(string what, Writer sink, Writer peer)
     {
-        Row(
-            $"{what}, beside {peer.Name}: rows/s",
-            sink.Median(static run => run.RowsPerSecond),
-            peer.Median(static run => run.RowsPerSecond)
-        );
-        Row(
-            "… CPU time per million rows (s)",
-            sink.Median(static run => run.SecondsPerMillion),
-            peer.Median(static run => run.SecondsPerMillion)
-        );
+        Row($"{what}, beside {peer.Name}: rows/s", sink.Runs, peer.Runs, static run => run.RowsPerSecond);
+        Row("… CPU time per million rows (s)", sink.Runs, peer.Runs, static run => run.SecondsPerMillion);
     }
 
-    private void Row(string what, double sink, double peer)
+    // The speed of a virtual machine drifts, so only runs of the same round are divided.
+    private void Row(string what, List<Ingest> sink, List<Ingest> peer, Func<Ingest, double> figure)
     {
-        string row = $"| {what} | {Ingest.Figure(sink)} | {Ingest.Figure(peer)} | {Ingest.Figure(sink / peer)} |";
+        string ratio = MedianOf(sink.Zip(peer, (own, other) => figure(own) / figure(other)));
+        string row = $"| {what} | {MedianOf(sink.Select(figure))} | {MedianOf(peer.Select(figure))} | {ratio} |";
         rows.AppendLine(row);
         Console.WriteLine(row);
+    }
+
+    private static string MedianOf(IEnumerable<double> figures)
+    {
+        double[] sorted = [.. figures.Order()];
+        return Ingest.Figure((sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2);
     }
 
     private static Dictionary<string, string> ParquetSink(StoreServer minio, string folder) =>
@@ -184,7 +185,5 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
     private sealed record Writer(string Name, Func<OrderTopic, int, Task<Ingest>> WriteAsync)
     {
         public List<Ingest> Runs { get; } = [];
-
-        public double Median(Func<Ingest, double> figure) => Runs.Select(figure).Order().ElementAt(Runs.Count / 2);
     }
 }
