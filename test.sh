@@ -117,13 +117,10 @@ is_in_part() {
 }
 
 # Without the history of the repository the variables stay unset, and the tests that need them are skipped.
-build_releases() {
-  local previous=869ae27a older=2dbd0536 without_restore_points=8fcaf312 folder
+build_release() {
+  local previous=869ae27a folder
   [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
   [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/support/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
-  ! folder=$(tests/support/earlier-release.sh $older src/Moldau) || export MOLDAU_OLDER=$folder/moldau
-  ! folder=$(tests/support/earlier-release.sh $older examples/Sales) || export MOLDAU_OLDER_SALES=$folder/Sales
-  ! folder=$(tests/support/earlier-release.sh $without_restore_points src/Moldau) || export MOLDAU_WITHOUT_POINTS=$folder/moldau
 }
 
 # Tells whether a job runs in the culture tr-TR: libraries do, because they run in the culture of an application. The program does not.
@@ -274,7 +271,7 @@ plan_jobs() {
 
 watch_for_hangs >/dev/null 2>&1 &
 watchdog=$!
-[[ $parts != *upgrades* ]] || build_releases
+[[ $parts != *upgrades* ]] || build_release
 for part in $parts; do
   part_began=$SECONDS
   if [[ $part = *seeds ]]; then export MOLDAU_SEEDS=${seeds:-100}; else export MOLDAU_SEEDS=${seeds:-10}; fi

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a project as it was in an earlier release, for the upgrade tests, and prints the folder of its program. The build is kept.
 #
-#   tests/support/earlier-release.sh COMMIT PROJECT     for example: tests/support/earlier-release.sh 2dbd0536 src/Moldau
+#   tests/support/earlier-release.sh COMMIT PROJECT     for example: tests/support/earlier-release.sh 869ae27a src/Moldau
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # Outside the clone, so that neither MSBuild nor the tests that search the repository mix the two trees.

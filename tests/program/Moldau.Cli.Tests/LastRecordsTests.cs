@@ -9,7 +9,7 @@ public sealed class LastRecordsTests(MoldauCli cli)
     {
         CancellationToken token = TestContext.Current.CancellationToken;
         var setup = new NodeSetup(cli.PathOf(MoldauCli.NewName("gap")), FreePorts.NextPair());
-        await ReleasedDataTests.ExtractAsync("50399a6/clean", setup.Folder, token);
+        await ReleasedArchive.ExtractAsync("50399a6/clean", setup.Folder, token);
         int last = CutMiddle(Path.Combine(setup.DataFolder, "plain-0"));
 
         await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, token);

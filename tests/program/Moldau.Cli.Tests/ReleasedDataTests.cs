@@ -1,24 +1,12 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>
-/// Opens the data directories in <c>Released</c>, which released programs have written, and compares the content with what they served.
-/// </summary>
+/// <summary>Opens the data directories that released programs have written, and compares the content with what they served.</summary>
 public sealed class ReleasedDataTests(MoldauCli cli)
 {
-    // The data is older than every retention time.
-    private static readonly Dictionary<string, string> Keeping = new()
-    {
-        ["log.retention.ms"] = "-1",
-        ["log.cleaner.enable"] = "false",
-        ["offsets.retention.minutes"] = $"{int.MaxValue}",
-    };
-
     private readonly string folder = cli.PathOf(MoldauCli.NewName("released"));
     private readonly MoldauProgram program = new(MoldauCli.Executable);
 
@@ -43,7 +31,7 @@ public sealed class ReleasedDataTests(MoldauCli cli)
             new("super.users", "User:ANONYMOUS")
         );
         await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
-        string[] expected = await ServedAsync(name),
+        string[] expected = await ReleasedArchive.ServedAsync(name, Token),
             data = Lines(await ServedState.DataAsync(client, Token));
         Assert.Equal(expected.Take(data.Length), data);
         Assert.Equal(expected.Skip(data.Length).Order(), (await ServedState.SecurityAsync(client, Token)).Order());
@@ -59,7 +47,7 @@ public sealed class ReleasedDataTests(MoldauCli cli)
         int port = FreePorts.NextPair();
         await using NodeProcess node = await StartAsync(name, new KeyValuePair<string, string>("moldau.registry.listener", $"{port}"));
         await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
-        string[] expected = await ServedAsync(name),
+        string[] expected = await ReleasedArchive.ServedAsync(name, Token),
             state = Lines(await ServedState.CoordinatorsAsync(client, Token));
         Assert.Equal(expected.Take(state.Length), state);
 
@@ -82,10 +70,10 @@ public sealed class ReleasedDataTests(MoldauCli cli)
     [InlineData("869ae27a/cluster")]
     public async Task The_directories_of_a_released_cluster_open_without_loss(string name)
     {
-        await ExtractAsync(name, folder, Token);
+        await ReleasedArchive.ExtractAsync(name, folder, Token);
         NodeProcess[] nodes =
         [
-            .. NodeSetup.OfCluster(folder, 3).Select(setup => new NodeProcess(program, setup with { Settings = Keeping })),
+            .. NodeSetup.OfCluster(folder, 3).Select(setup => new NodeProcess(program, setup with { Settings = ReleasedArchive.Keeping })),
         ];
         try
         {
@@ -98,7 +86,7 @@ public sealed class ReleasedDataTests(MoldauCli cli)
 
             await cli.HealthyAsync(nodes);
             await using KafkaClient client = KafkaClient.Create(nodes[0].Setup.Seat!.Addresses);
-            Assert.Equal(await ServedAsync(name), Lines(await ServedState.DataAsync(client, Token)));
+            Assert.Equal(await ReleasedArchive.ServedAsync(name, Token), Lines(await ServedState.DataAsync(client, Token)));
         }
         finally
         {
@@ -107,25 +95,12 @@ public sealed class ReleasedDataTests(MoldauCli cli)
         }
     }
 
-    /// <summary>Extracts one of the archives. That of a single node has the folder <c>data</c>.</summary>
-    internal static async Task ExtractAsync(string name, string folder, CancellationToken token)
-    {
-        await using Stream archive = File.OpenRead(PathOf($"{name}.tar.gz"));
-        await using var content = new GZipStream(archive, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(content, Directory.CreateDirectory(folder).FullName, overwriteFiles: false, token);
-    }
-
     private async Task<NodeProcess> StartAsync(string name, params KeyValuePair<string, string>[] settings)
     {
-        await ExtractAsync(name, folder, Token);
-        var setup = new NodeSetup(folder, FreePorts.NextPair()) { Settings = Keeping.Concat(settings).ToDictionary() };
+        await ReleasedArchive.ExtractAsync(name, folder, Token);
+        var setup = new NodeSetup(folder, FreePorts.NextPair()) { Settings = ReleasedArchive.Keeping.Concat(settings).ToDictionary() };
         return await NodeProcess.StartedAsync(program, setup, Token);
     }
 
-    private static Task<string[]> ServedAsync(string name) => File.ReadAllLinesAsync(PathOf($"{name}.txt"), Token);
-
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-
-    private static string PathOf(string file) =>
-        Path.Combine(RepositoryFolder.Root, "tests", "program", "Moldau.Cli.Tests", "Released", file);
 }

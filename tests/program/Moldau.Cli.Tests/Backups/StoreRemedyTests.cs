@@ -11,6 +11,8 @@ namespace Moldau.Cli.Tests.Backups;
 [Trait("category", "full")]
 public sealed class StoreRemedyTests : IAsyncDisposable
 {
+    private const string Keeping = "log.retention.ms=-1";
+
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-remedies-").FullName;
     private readonly List<NodeProcess> started = [];
     private string[] credentials = [];
@@ -55,35 +57,46 @@ public sealed class StoreRemedyTests : IAsyncDisposable
     }
 
     [Fact]
-    public Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command() => TakeBackAsync(MoldauCli.Executable);
-
-    [Theory, Trait("category", "long")]
-    [InlineData("MOLDAU_EARLIER")]
-    [InlineData("MOLDAU_OLDER")]
-    public Task A_store_that_an_earlier_release_has_taken_over_is_taken_back(string variable)
+    public async Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command()
     {
-        string? earlier = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(earlier is null, $"an earlier release is not on this machine: set {variable}");
-        return TakeBackAsync(earlier);
+        await TakeOverAsync(MoldauCli.Executable);
+        await TakeBackAsync();
     }
 
-    // The first program runs until the store is taken back.
-    private async Task TakeBackAsync(string first)
+    [Fact, Trait("category", "long")]
+    public async Task A_store_that_the_last_release_has_taken_over_is_taken_back()
     {
-        NodeProcess old = await StartAsync("old", BackupIn(Store), first);
+        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
+        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        await TakeOverAsync(earlier);
+        await TakeBackAsync();
+    }
+
+    [Fact]
+    public async Task A_store_that_an_older_release_has_taken_over_is_taken_back()
+    {
+        await ReleasedArchive.ExtractAsync("2dbd0536/taken-over", folder, Cancellation);
+        await TakeBackAsync();
+    }
+
+    private async Task TakeOverAsync(string program)
+    {
+        NodeProcess old = await StartAsync("old", [.. BackupIn(Store), Keeping], program);
         await WriteAsync(old, "a");
         await old.StopAsync();
-        string id = (await File.ReadAllTextAsync(Path.Join(Store, "moldau", "owner"), Cancellation)).Trim();
-        (
-            await ChildProcess.RunAsync(
-                first,
-                ["restore", "--from", Store, "--data", DataOf("mistake"), "--take-over"],
-                token: Cancellation
-            )
-        ).Succeeded();
+        string[] restore = ["restore", "--from", Store, "--data", DataOf("mistake"), "--take-over"];
+        (await ChildProcess.RunAsync(program, restore, token: Cancellation)).Succeeded();
+    }
+
+    private async Task TakeBackAsync()
+    {
+        string id = File.ReadLines(Path.Join(DataOf("old"), "meta.properties"))
+            .Select(static line => line.Split('='))
+            .Single(static pair => pair[0] == "cluster.id")[1];
         // Its last round says that it has stopped, which those of earlier releases do not.
-        await (await StartAsync("mistake", [])).StopAsync();
-        string[] start = ["start", "--data", DataOf("old"), "--listen", old.Setup.Bootstrap, "--store", Store];
+        NodeProcess mistake = await StartAsync("mistake", [$"moldau.store={Store}", Keeping]);
+        await mistake.StopAsync();
+        string[] start = ["start", "--data", DataOf("old"), "--listen", mistake.Setup.Bootstrap, "--store", Store];
         Finished refused = await ChildProcess.RunAsync(MoldauCli.Executable, start, token: Cancellation);
         Assert.Contains($"'moldau store take-back --cluster-id {id}'", refused.Errors, StringComparison.Ordinal);
         string[] mistyped = ["store", "take-back", Store, $"--cluster-id={id[1..]}", "--yes"];
@@ -91,13 +104,13 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("no trace of a cluster", refused.Errors, StringComparison.Ordinal);
 
-        await RunAsync(old, "store", "take-back", Store, $"--cluster-id={id}", "--yes");
+        await RunAsync(mistake, "store", "take-back", Store, $"--cluster-id={id}", "--yes");
 
-        old = await StartAsync("old", BackupIn(Store));
+        NodeProcess old = await StartAsync("old", [.. BackupIn(Store), Keeping]);
         await WriteAsync(old, "b");
         await old.StopAsync();
         await RunAsync(old, "restore", "--from", Store, "--data", DataOf("drill"));
-        Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
+        Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", [Keeping]), "c"));
     }
 
     [Theory]

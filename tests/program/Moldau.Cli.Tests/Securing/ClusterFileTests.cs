@@ -3,6 +3,7 @@ using Moldau.Commands;
 using Moldau.Commands.Security;
 using Moldau.Commands.Storage;
 using Moldau.Operations;
+using Moldau.Processes;
 using Moldau.Registries;
 using Moldau.Security.Tls;
 
@@ -189,7 +190,7 @@ public sealed class ClusterFileTests : IDisposable
     [Fact]
     public async Task The_files_of_a_released_program_are_renewed_after_they_have_expired()
     {
-        await ReleasedDataTests.ExtractAsync("7739db3/security-init", Cluster, TestContext.Current.CancellationToken);
+        await ReleasedArchive.ExtractAsync("7739db3/security-init", Cluster, TestContext.Current.CancellationToken);
         X509Certificate2 authority = Folder.Authority;
         now = CertificateExpiry.UntilOf(Folder.Nodes[0].Key!.Certificate).AddDays(1);
 

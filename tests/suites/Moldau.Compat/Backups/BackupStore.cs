@@ -62,19 +62,25 @@ internal sealed class BackupStore : IDisposable
         return await NodeProcess.StartedAsync(program, last.Setup, token);
     }
 
+    /// <summary>Restores the last state of a cluster that has stopped, and starts the node.</summary>
+    public Task<NodeProcess> RestoreLastAsync(MoldauProgram program, CancellationToken token) => StartAsync(program, [], token);
+
     /// <summary>Restores a point, and starts the node.</summary>
-    public async Task<NodeProcess> RestoreAtAsync(MoldauProgram program, string time, CancellationToken token)
+    public Task<NodeProcess> RestoreAtAsync(MoldauProgram program, string time, CancellationToken token) =>
+        StartAsync(program, ["--at", time], token);
+
+    public void Dispose() => _folder.Dispose();
+
+    private async Task<NodeProcess> StartAsync(MoldauProgram program, string[] options, CancellationToken token)
     {
-        (NodeSetup setup, Finished restore) = await RestoreAsync(program, ["--at", time], token);
+        (NodeSetup setup, Finished restore) = await RestoreAsync(program, options, token);
         restore.Succeeded();
         return await NodeProcess.StartedAsync(program, setup, token);
     }
 
-    public void Dispose() => _folder.Dispose();
-
     private async Task<(NodeSetup Setup, Finished Restore)> RestoreAsync(MoldauProgram program, string[] options, CancellationToken token)
     {
-        var setup = new NodeSetup(_folder.File($"restored-{++_restores}"), FreePorts.NextPair());
+        var setup = new NodeSetup(_folder.File($"restored-{++_restores}"), FreePorts.NextPair()) { Settings = ReleasedArchive.Keeping };
         string[] arguments = ["restore", "--from", Url, "--data", setup.DataFolder, "--json", .. options];
         return (setup, await ChildProcess.RunAsync(program.Executable, arguments, token: token));
     }

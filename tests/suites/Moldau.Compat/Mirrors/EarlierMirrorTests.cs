@@ -10,13 +10,13 @@ using Moldau.Protocol;
 
 namespace Moldau.Compat.Mirrors;
 
-/// <summary>Tests that the mirrors of the releases in <c>MOLDAU_EARLIER</c> and <c>MOLDAU_OLDER</c> continue.</summary>
+/// <summary>Tests that the mirrors of the release in <c>MOLDAU_EARLIER</c> continue, and those of the first release that had any.</summary>
 [Trait("category", "long")]
 public sealed class EarlierMirrorTests : IAsyncDisposable
 {
     private readonly MoldauProgram _moldau = new(MoldauProgram.BuiltExecutable());
     private readonly TemporaryNode _source = new();
-    private readonly AdoptedFolder _here = new();
+    private readonly AdoptedFolder _here = new([.. ReleasedArchive.Keeping.Select(static each => (each.Key, each.Value))]);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -26,13 +26,11 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
         await _source.DisposeAsync();
     }
 
-    [Theory]
-    [InlineData("MOLDAU_EARLIER")]
-    [InlineData("MOLDAU_OLDER")]
-    public async Task Mirrors_continue_after_a_kill_with_their_stops_pauses_endings_offsets_and_open_transactions(string variable)
+    [Fact]
+    public async Task Mirrors_continue_after_a_kill_with_their_stops_pauses_endings_offsets_and_open_transactions()
     {
-        string? path = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(path is null, $"an earlier release is not on this machine: set {variable}");
+        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
+        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
         var earlier = new MoldauProgram(path);
         await _source.LaunchAsync(
             new Dictionary<string, string> { ["offsets.topic.num.partitions"] = "1", ["transaction.state.log.num.partitions"] = "1" }
@@ -54,6 +52,23 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
 
         // The earlier release reads what this one has added to the state.
         await _here.RunAsync(earlier, kill: false, () => UntilAsync(earlier, "prod", "orders", each => StateOf(each) == "promoted"), Token);
+    }
+
+    [Fact]
+    public async Task Mirrors_in_that_state_continue_from_the_files_of_an_older_release()
+    {
+        await ReleasedArchive.ExtractAsync("2dbd0536/mirror-source", _source.PathOf("node"), Token);
+        await ReleasedArchive.ExtractAsync("2dbd0536/mirrors", _here.Setup.Folder, Token);
+        await _source.LaunchAsync(ReleasedArchive.Keeping);
+
+        await _here.RunAsync(_moldau, kill: false, FindSourceAndContinueAsync, Token);
+
+        async Task FindSourceAndContinueAsync()
+        {
+            await DoAsync(_moldau, $"mirror alter prod --from {_source.Node.Setup.Bootstrap}");
+            await DoAsync(_moldau, $"mirror alter archive --from {_source.Node.Setup.Bootstrap}");
+            await ContinueAsync();
+        }
     }
 
     private static string? StateOf(JsonElement topic) => topic.GetProperty("state").GetString();
@@ -85,7 +100,7 @@ public sealed class EarlierMirrorTests : IAsyncDisposable
     {
         string from = _source.Node.Setup.Bootstrap;
         await DoAsync(earlier, $"mirror create prod --from {from} --topics orders,stopped,ended");
-        await DoAsync(earlier, $"mirror create archive --from {from} --topics paused --config retention.ms=86400000");
+        await DoAsync(earlier, $"mirror create archive --from {from} --topics paused --config retention.ms=9000000000000");
         await UntilAsync(earlier, "prod", "orders", EndsAt(3));
         await UntilAsync(earlier, "archive", "paused", EndsAt(3));
         await UntilCommittedAsync(1);

@@ -4,6 +4,11 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Streams;
 
+/// <summary>Represents what earlier instances have left.</summary>
+/// <param name="Folder">The folder that has their state directories.</param>
+/// <param name="Windows">The number of windows whose input the cluster has.</param>
+internal sealed record ShopHistory(string Folder, int Windows);
+
 /// <summary>Represents two processes of examples/Sales, which get the orders of one window after the other. Not thread-safe.</summary>
 internal sealed class RunningShop : IAsyncDisposable
 {
@@ -13,18 +18,26 @@ internal sealed class RunningShop : IAsyncDisposable
     private readonly CancellationToken _token;
     private readonly CancellationTokenSource _abort = new();
     private readonly RunningProgram[] _instances;
+    private readonly ShopHistory _history;
     private readonly ShopLedger _ledger;
     private readonly Task _ordering;
     private volatile bool _isStopping;
     private int _kills;
 
     /// <summary>Starts both instances: of this build, or of another program.</summary>
-    public RunningShop(ConfluentClient client, string bootstrap, CancellationToken token, string? program = null)
+    public RunningShop(
+        ConfluentClient client,
+        string bootstrap,
+        CancellationToken token,
+        string? program = null,
+        ShopHistory? history = null
+    )
     {
         (_bootstrap, _token) = (bootstrap, token);
+        _history = history ?? new(_folder.Path, Windows: 0);
         _instances = [Describe(0, program), Describe(1, program)];
         Array.ForEach(_instances, static instance => instance.Start());
-        _ledger = new ShopLedger(client);
+        _ledger = new ShopLedger(client, _history.Windows);
         _ordering = Task.Run(OrderAsync, token);
     }
 
@@ -58,7 +71,7 @@ internal sealed class RunningShop : IAsyncDisposable
     /// <summary>Waits until a window that begins after this call is processed, and returns at a random moment of the next one.</summary>
     public async Task ProgressAsync(string state)
     {
-        int goal = _ledger.Windows + 2;
+        int goal = Math.Max(_ledger.Windows, _history.Windows) + 2;
         await UntilAsync(() => _ledger.Windows >= goal, state);
         await Task.Delay(Random.Shared.Next(500), _token);
     }
@@ -86,7 +99,7 @@ internal sealed class RunningShop : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string StateOf(int instance) => _folder.File($"state-{instance}");
+    private string StateOf(int instance) => Path.Join(_history.Folder, $"state-{instance}");
 
     private RunningProgram Describe(int instance, string? program) =>
         new(

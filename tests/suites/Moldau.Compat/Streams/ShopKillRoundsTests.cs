@@ -1,4 +1,5 @@
 using Moldau.Compat.Adoption;
+using Moldau.Compat.Confluent;
 using Moldau.Compat.ExactlyOnce;
 using Moldau.Processes;
 
@@ -27,14 +28,12 @@ public sealed class ShopKillRoundsTests
     [Fact]
     public Task Results_are_exact_while_instances_and_nodes_of_Apache_Kafka_are_killed() => RunAsync(Client.RequirePeer());
 
-    /// <summary>The variable names the program of examples/Sales in a build of an earlier release.</summary>
-    [Theory]
-    [InlineData("MOLDAU_EARLIER_SALES")]
-    [InlineData("MOLDAU_OLDER_SALES")]
-    public async Task An_application_of_an_earlier_release_is_killed_and_continued_with_exact_results(string variable)
+    /// <summary>The variable names the program of examples/Sales in a build of the last release.</summary>
+    [Fact]
+    public async Task An_application_of_the_last_release_is_killed_and_continued_with_exact_results()
     {
-        string? earlier = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(earlier is null, $"an earlier release is not on this machine: set {variable}");
+        string? earlier = Environment.GetEnvironmentVariable("MOLDAU_EARLIER_SALES");
+        Assert.SkipWhen(earlier is null, "an earlier release is not on this machine: set MOLDAU_EARLIER_SALES");
         CancellationToken token = TestContext.Current.CancellationToken;
         await using MovingCluster cluster = NewCluster();
         await cluster.StartAsync(_moldau, token);
@@ -43,6 +42,22 @@ public sealed class ShopKillRoundsTests
         await shop.ProgressAsync("the earlier release starts");
         await shop.ProgressAsync("the earlier release runs");
         await shop.UpgradeAsync();
+        await shop.ProgressAsync("after the upgrade");
+        TestContext.Current.TestOutputHelper?.WriteLine(await shop.StopAndCheckAsync());
+    }
+
+    [Fact]
+    public async Task The_state_of_an_older_release_that_was_killed_is_continued_with_exact_results()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TemporaryNode node = new();
+        await ReleasedArchive.ExtractAsync("2dbd0536/shop", node.PathOf("node"), token);
+        await node.LaunchAsync(ReleasedArchive.Keeping);
+        string bootstrap = node.Node.Setup.Bootstrap;
+        ShopHistory history = new(node.PathOf("node"), Windows: 6);
+
+        await using var shop = new RunningShop(new ConfluentClient(bootstrap), bootstrap, token, history: history);
+
         await shop.ProgressAsync("after the upgrade");
         TestContext.Current.TestOutputHelper?.WriteLine(await shop.StopAndCheckAsync());
     }

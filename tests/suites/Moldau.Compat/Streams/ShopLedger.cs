@@ -16,7 +16,8 @@ namespace Moldau.Compat.Streams;
 /// customers move to another region only in the windows in which they order nothing. A move has the time of the window for which it holds:
 /// with today's time, an order could meet the region before.
 /// </remarks>
-internal sealed class ShopLedger(ConfluentClient client) : IDisposable
+/// <param name="written">The number of windows whose input the cluster has already. Playing these writes nothing.</param>
+internal sealed class ShopLedger(ConfluentClient client, int written) : IDisposable
 {
     public const string CustomerChangelog = "shop-customers-changelog",
         RevenueChangelog = "shop-revenue-changelog";
@@ -65,8 +66,13 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
         // The first window only brings customers.
         Dictionary<string, string> sums = window == 0 ? [] : await OrderAsync(window, token);
         _revenue.AddRange(sums.Select(static sum => $"{sum.Key}={sum.Value}"));
-        await ReachAsync(_customers, rows, Text, token);
-        await ReachAsync(_sums, sums, static key => WindowOf(key[..^sizeof(int)]), token);
+        // The changelogs have the rows of all windows before the last written one, and a search for those could read past its rows.
+        if (window >= written - 1)
+        {
+            await ReachAsync(_customers, rows, Text, token);
+            await ReachAsync(_sums, sums, static key => WindowOf(key[..^sizeof(int)]), token);
+        }
+
         _windows = window + 1;
     }
 
@@ -156,16 +162,18 @@ internal sealed class ShopLedger(ConfluentClient client) : IDisposable
     }
 
     private Task WriteAsync(string topic, string key, string value, DateTimeOffset time, CancellationToken token) =>
-        _producer.ProduceAsync(
-            topic,
-            new Message<byte[]?, byte[]?>
-            {
-                Key = Encoding.UTF8.GetBytes(key),
-                Value = Encoding.UTF8.GetBytes(value),
-                Timestamp = new Timestamp(time),
-            },
-            token
-        );
+        _windows < written
+            ? Task.CompletedTask
+            : _producer.ProduceAsync(
+                topic,
+                new Message<byte[]?, byte[]?>
+                {
+                    Key = Encoding.UTF8.GetBytes(key),
+                    Value = Encoding.UTF8.GetBytes(value),
+                    Timestamp = new Timestamp(time),
+                },
+                token
+            );
 
     /// <summary>Reads a changelog until it has these rows.</summary>
     private async Task ReachAsync(
