@@ -9,10 +9,6 @@ internal sealed class ScheduleIdMap
 {
     private const int CapacityMin = 1024;
 
-    // Each search asks all dictionaries, so a small map doubles. A large one grows by a part, because unused capacity is resident too.
-    private const int DoublingMax = 65_536;
-    private const int GrowthParts = 8;
-
     private readonly List<Dictionary<ScheduleId, long>> tables = [];
 
     public int Count { get; private set; }
@@ -23,7 +19,7 @@ internal sealed class ScheduleIdMap
         Dictionary<ScheduleId, long>? table = tables.Find(static each => each.Count < each.Capacity);
         if (table is null)
         {
-            table = new Dictionary<ScheduleId, long>(Math.Clamp(Count, CapacityMin, Math.Max(DoublingMax, Count / GrowthParts)));
+            table = new Dictionary<ScheduleId, long>(Math.Max(CapacityMin, Count / 2));
             tables.Add(table);
         }
 
