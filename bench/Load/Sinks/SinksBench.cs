@@ -106,7 +106,7 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
     {
         yield return new("the sink", (topic, round) => write(connect, topic, round));
         if (earlier is not null)
-            yield return new("the earlier release", (topic, round) => write(earlier, topic, round));
+            yield return new("the other build", (topic, round) => write(earlier, topic, round));
     }
 
     private async Task InTurnsAsync(OrderTopic topic, Writer[] writers)
