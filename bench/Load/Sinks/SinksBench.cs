@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.Load.Compare.Report;
 using Moldau.Load.Tables;
 using Moldau.Processes;
 using Npgsql;
@@ -29,13 +30,16 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
 
     private string Report()
     {
-        string command = $"dotnet run -c Release --project bench/Load -- sinks --rounds {options.Rounds}";
+        int millions = options.Records / 1_000_000;
+        string command = $"dotnet run -c Release --project bench/Load -- sinks --rounds {options.Rounds} --millions {millions}";
         return $"""
             ## Sinks
 
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
-            `{command}{(earlier is null ? "" : " --earlier PROGRAM")}`: {options.Records
-                / 1_000_000} million orders into MinIO, and {Ingest.Figure(Upserts)} upserts into PostgreSQL. Each figure, also a ratio, is the median of {options.Rounds} rounds.
+            `{command}{(earlier is null ? "" : " --earlier PROGRAM")}`: {millions} million orders into MinIO, and {Ingest.Figure(
+                Upserts
+            )} upserts into PostgreSQL.
+            Each figure, also a ratio, is the median of {options.Rounds} rounds.
 
             | | sink | peer | ratio |
             |---|---:|---:|---:|
@@ -119,7 +123,7 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
             await writer.WriteAsync(warmup, 0);
         for (int round = 1; round <= options.Rounds; round++)
         {
-            // The last writer leaves work to its destination, which must not always slow down the same other one.
+            // The first two swap places, because work that the last one has left may slow down its successor.
             foreach (Writer writer in round % 2 == 1 ? writers : [writers[1], writers[0], .. writers[2..]])
                 writer.Runs.Add(await writer.WriteAsync(topic, round));
             Console.WriteLine(
@@ -145,11 +149,7 @@ internal sealed class SinksBench(SinksOptions options, OrderNode node, ConnectWo
         Console.WriteLine(row);
     }
 
-    private static string MedianOf(IEnumerable<double> figures)
-    {
-        double[] sorted = [.. figures.Order()];
-        return Ingest.Figure((sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2);
-    }
+    private static string MedianOf(IEnumerable<double> figures) => Ingest.Figure(Spread.Of([.. figures])?.Median ?? double.NaN);
 
     private static Dictionary<string, string> ParquetSink(StoreServer minio, string folder) =>
         new()
