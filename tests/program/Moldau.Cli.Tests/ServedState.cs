@@ -9,7 +9,7 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Describes what a cluster serves, in the form in which Apache Kafka's tools have described it for each <see cref="Processes.ReleasedArchive"/>.</summary>
+/// <summary>Describes what a cluster serves, in the form in which Apache Kafka's tools have described the archives of releases.</summary>
 internal static class ServedState
 {
     private const string ProbeTopic = "moldau-probe";

@@ -17,7 +17,7 @@ public readonly ref struct CheckedRecord
 {
     private readonly ReadOnlySpan<byte> records;
 
-    // A copy of the fields that the walk has just written would cost more than the check of an id.
+    // A reference, so that the walk copies no layout for each record.
     private readonly ref readonly RecordLayout layout;
 
     internal CheckedRecord(ReadOnlySpan<byte> records, in RecordLayout layout)

@@ -40,7 +40,7 @@ internal sealed class PartCheck(SchemaView view, string topic, string part, Subj
             ? null
             : Check(data, marked, isInHeader);
 
-    // Inlined, its variables would be cleared for each record, also for those that need no check.
+    // Out of line, so that records with a known id do not pay for this method's large frame.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private string? Check(ReadOnlySpan<byte> data, ReadOnlySpan<byte> marked, bool isInHeader)
     {
