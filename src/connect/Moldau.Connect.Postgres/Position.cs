@@ -8,7 +8,7 @@ namespace Moldau.Connect.Postgres;
 internal sealed record WalIdentity(string SystemId, long Timeline);
 
 /// <summary>Represents the last transaction that a stream has sent. It tells a WAL from that of a copy which has gone its own way.</summary>
-/// <param name="Lsn">The end of its commit. The stream has sent no later transaction.</param>
+/// <param name="Lsn">Where its commit begins. The stream has sent no later transaction.</param>
 /// <param name="TimeUs">The time of its commit, or 0 if the stream has begun at that LSN and has sent none.</param>
 internal sealed record LastCommit(long Lsn, long TimeUs);
 
@@ -109,7 +109,14 @@ internal sealed record Position(WalIdentity? Wal, long Start) : IReadOnlyDiction
             "MESSAGE" => MessageOrdinal,
             _ => Number("lsn_events_processed") ?? 1,
         };
-        return position with { Operation = operation, TxId = txId, Lsn = lsn, Ordinal = int.CreateSaturating(ordinal) };
+        return position with
+        {
+            Operation = operation,
+            TxId = txId,
+            Lsn = lsn,
+            Ordinal = int.CreateSaturating(ordinal),
+            TimeUs = Number("ts_usec") ?? 0,
+        };
 
         string? Text(string key) => offset.GetValueOrDefault(key) as string;
         bool IsTrue(string key) => offset.GetValueOrDefault(key) is true or "true";

@@ -23,7 +23,10 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         Position? stored = offset is null ? null : ReadPosition(offset, settings);
         if (stored is null && await slot.FindSharingAsync(cancellation) is { } sharing)
             context.Logger.Caution(sharing.Key, sharing.Message);
-        string? gap = stored is null ? null : await FindGapAsync(slot, replication, stored, cancellation);
+        string? gap = stored is null
+            ? null
+            : await slot.FindGapAsync(replication, stored, cancellation)
+                ?? await new ResetCheck(database, settings, context, slot).FindGapAsync(stored, cancellation);
         if (gap is not null)
             slot.AcceptOrRefuse(gap, stored!);
         Position? committed = gap is null ? stored : null;
@@ -76,13 +79,6 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
             return null;
         return position.Tables?.State.Publication?.Name == settings.Publication.Name ? position : position with { LastCommit = null };
     }
-
-    private static async Task<string?> FindGapAsync(
-        Slot slot,
-        LogicalReplicationConnection replication,
-        Position stored,
-        CancellationToken cancellation
-    ) => await slot.FindGapAsync(replication, stored, cancellation) ?? await slot.FindResetAsync(stored, cancellation);
 
     // Without recorded tables, as after an upgrade, neither validation nor a guard may have checked the names of the hidden columns.
     private static async Task<Survey> SurveyAsync(TaskParts parts, Position? stored, CancellationToken cancellation)

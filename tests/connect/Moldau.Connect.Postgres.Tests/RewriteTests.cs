@@ -3,12 +3,14 @@ using static Moldau.Connect.Postgres.Tests.Capture;
 namespace Moldau.Connect.Postgres.Tests;
 
 /// <summary>Gives tables new files between two surveys. A table with a column of the type <c>text</c> has a TOAST table, which tells more.</summary>
-public sealed class RewriteTests(Servers servers)
+/// <remarks>The class has a server of its own, because the files of other tests would take the numbers that show a truncation.</remarks>
+public sealed class RewriteTests(Servers servers) : IClassFixture<Servers>
 {
     private const string Unlogged = "ALTER TABLE t SET UNLOGGED|DELETE FROM t WHERE id = 1|ALTER TABLE t SET LOGGED";
     private const string Emptied = "ALTER TABLE t SET UNLOGGED|DELETE FROM t|ALTER TABLE t SET LOGGED";
     private const string EmptiedAtOnce = "ALTER TABLE t SET UNLOGGED; DELETE FROM t; ALTER TABLE t SET LOGGED";
     private const string Keyless = "ALTER TABLE t REPLICA IDENTITY FULL, DROP CONSTRAINT t_pkey; ";
+    private const string Creation = "CREATE TABLE t PARTITION OF root DEFAULT; ALTER TABLE t REPLICA IDENTITY FULL; ";
     private const string Rows = "INSERT INTO t VALUES (1), (2)";
 
     [Theory]
@@ -127,6 +129,35 @@ public sealed class RewriteTests(Servers servers)
 
         Assert.Equal("t c1 c2", await capture.SettleBriefAsync());
         Assert.Contains("public.t was truncated", capture.CauseOf("public.root"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("PRIMARY KEY", Creation + Rows + "; TRUNCATE t", true)]
+    [InlineData("PRIMARY KEY", Creation + Rows + "; TRUNCATE t; INSERT INTO t VALUES (3)", true)]
+    [InlineData("", Creation + Rows + "; TRUNCATE t; INSERT INTO t VALUES (3); CREATE INDEX ON t (id)", true)]
+    [InlineData("PRIMARY KEY", Creation + "|TRUNCATE root; " + Rows + "; TRUNCATE t; INSERT INTO t VALUES (3)", true)]
+    [InlineData("", Creation + "|TRUNCATE root; " + Rows + "; TRUNCATE t; INSERT INTO t VALUES (3)", true)]
+    [InlineData("PRIMARY KEY", Creation + Rows + "; INSERT INTO t VALUES (3)", false)]
+    [InlineData("PRIMARY KEY", "BEGIN; SAVEPOINT s; " + Creation + "RELEASE s; " + Rows + "; COMMIT", false)]
+    [InlineData("", Creation + "|" + Rows, false)]
+    public async Task A_partition_that_is_sent_as_its_root_may_be_truncated_without_a_new_file(
+        string key,
+        string transactions,
+        bool isNamed
+    )
+    {
+        await using Capture capture = await servers.NewAsync(
+            $"CREATE TABLE root (id int {key}) PARTITION BY LIST (id); ALTER TABLE root REPLICA IDENTITY FULL;"
+                + "CREATE PUBLICATION dbz_publication FOR TABLE root WITH (publish_via_partition_root)"
+        );
+        await capture.StartAsync();
+        await capture.SettleAsync();
+
+        await capture.SqlAsync(transactions.Split('|'));
+        await capture.SettleAsync();
+
+        Assert.Equal(isNamed, capture.Driver!.Tables.Single().Cause?.Contains("truncated", StringComparison.Ordinal) ?? false);
+        Assert.Equal([$"public.root {(isNamed ? "Incomplete" : "Streaming")}"], capture.States);
     }
 
     [Fact]

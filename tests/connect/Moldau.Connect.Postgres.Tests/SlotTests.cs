@@ -351,16 +351,18 @@ public sealed class SlotTests(Servers servers)
     [Theory]
     [Trait("category", "full")]
     [InlineData("INSERT INTO items VALUES (2)", "INSERT INTO items VALUES (3)", "c3 r1 r3")]
+    [InlineData("INSERT INTO items VALUES (2)", "INSERT INTO items VALUES (3)", "c3 r1 r3", "lsn.flush.mode=manual")]
     [InlineData("INSERT INTO items VALUES (2)", "SELECT", "r1")]
     [InlineData("SELECT pg_logical_emit_message(false, 'other', repeat('x', 100000))", "INSERT INTO items VALUES (3)", "c3 r1 r3")]
     public async Task A_server_that_is_reset_to_a_copy_stops_the_task_although_its_WAL_has_passed_the_offset(
         string lost,
         string instead,
-        string expected
+        string expected,
+        params string[] config
     )
     {
         await using PostgresServer server = await Servers.StartOwnAsync();
-        await using Capture capture = await CreateAsync(server, "shop", Items + "; INSERT INTO items VALUES (1)");
+        await using Capture capture = await CreateAsync(server, "shop", Items + "; INSERT INTO items VALUES (1)", config);
         await capture.StartAsync();
         await capture.DrainAsync();
         await capture.StopAsync();
@@ -379,6 +381,34 @@ public sealed class SlotTests(Servers servers)
         await capture.With("offset.mismatch.strategy=trust_slot").StartFromAsync(offset);
         Assert.Equal(expected, await capture.SettleBriefAsync());
         Assert.Contains("--accept-gap", capture.CauseOf("public.items"), StringComparison.Ordinal);
+    }
+
+    // The server gives the id of the lost transaction to the next one, whose rows have the LSNs of the lost ones.
+    [Theory]
+    [Trait("category", "full")]
+    [InlineData("INSERT INTO items VALUES (5), (6), (7)", "c5 c6 c7 r1 r5 r6 r7")]
+    [InlineData("SELECT", "r1")]
+    public async Task A_transaction_that_was_sent_in_part_and_that_the_server_has_lost_is_a_gap(string instead, string expected)
+    {
+        await using PostgresServer server = await Servers.StartOwnAsync();
+        await using Capture capture = await CreateAsync(server, "shop", Items + "; INSERT INTO items VALUES (1)", "max.batch.size=1");
+        await capture.StartAsync();
+        await capture.DrainAsync();
+        await capture.StopAsync();
+        await server.CopyFilesAsync();
+        await capture.SqlAsync("INSERT INTO items VALUES (2), (3), (4)");
+        await capture.StartAsync();
+        await capture.PollAsync(2);
+        await capture.CommitAsync();
+        await capture.StopAsync();
+        Assert.Contains("txId", capture.Offset!.Keys);
+
+        await server.RestoreFilesAsync();
+        await capture.SqlAsync(instead, "SELECT pg_switch_wal()", "CHECKPOINT");
+        await capture.StartAsync();
+
+        Assert.Equal(expected, await capture.SettleBriefAsync());
+        Assert.Contains("has lost a transaction", capture.CauseOf("public.items"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -5,7 +5,8 @@ namespace Moldau.Connect.Postgres;
 /// The stream starts at a transaction's beginning. Within one transaction, events are ordered by their LSN and their number among the rows
 /// that share it. Only the last record of an event has a position, so a delete is never done without its tombstone.
 /// </remarks>
-internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position from)
+/// <param name="walEnd">The end of the WAL when the stream was opened.</param>
+internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position from, long walEnd)
 {
     private readonly Settings settings = parts.Settings;
     private readonly TableStates states = parts.Watch.States;
@@ -34,6 +35,9 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     public Position Position { get; private set; } = from;
 
     public bool IsBetweenTransactions => transaction is null;
+
+    // The unfinished transaction comes first, unless the offset is Debezium's, or was moved, or is one of another publication.
+    private Position? AwaitedTransaction => resumeAfter is { LastCommit: not null } && xid == 0 ? resumeAfter : null;
 
     /// <summary>Decodes a message. It completes at once, unless it has to ask the database or to wait for a chunk of a snapshot.</summary>
     public ValueTask DecodeAsync(ReadOnlyMemory<byte> bytes, long lsn, CancellationToken cancellation)
@@ -70,11 +74,25 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     /// <summary>Moves the position to an LSN up to which the server has nothing more to send.</summary>
     public void PassTo(long lsn)
     {
-        if (transaction is not null || lsn <= start)
+        if (transaction is not null)
+            return;
+        if (lsn >= walEnd && AwaitedTransaction is not null)
+            NoteLostTransaction();
+        if (lsn <= start)
             return;
         start = lsn;
         // The position may still name the event of an unfinished transaction that is about to be sent again.
-        Position = Position with { Start = start, LastCommit = lastSent, Wal = Position.Operation is null ? wal : Position.Wal };
+        Position = Position.Operation is null
+            ? Position with
+            {
+                Start = start,
+                LastCommit = lastSent,
+                Wal = wal,
+            }
+            : Position with
+            {
+                Start = start,
+            };
         parts.Context.SetGauge("milliseconds_behind_source", 0);
     }
 
@@ -82,7 +100,10 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     {
         commitLsn = message.Int64();
         Stamp time = message.Time();
-        xid = (uint)message.Id();
+        uint begun = (uint)message.Id();
+        if (AwaitedTransaction is { } awaited && (awaited.TxId != begun || awaited.TimeUs != time.UnixUs))
+            NoteLostTransaction();
+        xid = begun;
         transaction = new(time, (long)xid, lastCommit);
         rowLsn = 0;
         parts.Commits.Add(xid);
@@ -94,13 +115,21 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
         Settle(position, first);
     }
 
+    // A server that has gone back gives the id to another transaction, none of whose events is done.
+    private void NoteLostTransaction()
+    {
+        resumeAfter = null;
+        states.MarkAllGaps("The server has lost a transaction of which a part was sent, as after a failover or a restore.");
+        Position = new(wal, start) { LastCommit = lastSent, Tables = states.Stored };
+    }
+
     private void Commit(ref MessageReader message)
     {
         message.Bytes(9); // Flags, and the LSN of the commit.
         Stamp time = transaction!.Time;
         transaction = null;
-        lastSent = new(message.Int64(), time.UnixUs);
-        EndAt(lastSent.Lsn, time.UnixUs);
+        lastSent = new(commitLsn, time.UnixUs);
+        EndAt(message.Int64(), time.UnixUs);
         tally?.End(batch, Position, time);
         if (gaugedAtUs is null || time.UnixUs - gaugedAtUs > 1_000_000)
         {

@@ -1,55 +1,25 @@
-using Npgsql;
 using Npgsql.Replication;
-using Npgsql.Replication.Internal;
-using Npgsql.Replication.PgOutput;
-using NpgsqlTypes;
 
 namespace Moldau.Connect.Postgres;
 
-/// <summary>Receives the messages of a replication slot, and confirms positions to it.</summary>
-/// <remarks>
-/// At most one message is being received between polls, and none is decoded then. While nobody polls, the socket's buffer holds the server
-/// up.
-/// </remarks>
+/// <summary>Turns what a replication slot sends into the records of a poll, and keeps the position.</summary>
+/// <remarks>At most one message is being received between polls, and none is decoded then.</remarks>
 internal sealed class ChangeStream : IAsyncDisposable
 {
-    private const int BufferBytes = 16 * 1024;
-
-    private readonly LogicalReplicationConnection connection;
+    private readonly SlotReceiver receiver;
     private readonly RecordBatch batch;
     private readonly ChangeDecoder decoder;
-    private readonly CancellationTokenSource closing = new();
-    private readonly IAsyncEnumerator<XLogDataMessage> messages;
-    private byte[] buffer = new byte[BufferBytes];
-    private int length;
-    private long lsn;
-    private Task? receiving;
-    private volatile bool isWithinMessage;
-    private volatile PostgresNotice? skipped;
     private long announced;
-    private long confirmed;
 
     // A second connection to a standby, whose timeline can change while the stream goes on.
     private LogicalReplicationConnection? witness;
 
-    private ChangeStream(LogicalReplicationConnection connection, TaskParts parts, WalIdentity wal, Position from)
+    private ChangeStream(LogicalReplicationConnection connection, TaskParts parts, Slot slot, Position from)
     {
-        Settings settings = parts.Settings;
-        this.connection = connection;
+        receiver = new(connection, parts.Settings, from.Start);
         batch = parts.Batch;
-        decoder = new(parts, wal, from);
-        Wal = wal;
-        // From version 18 on, PostgreSQL skips a change at which the publication did not exist, and only warns. The text is localized.
-        NpgsqlInternals.ConnectionOf(connection).Notice += (_, sent) =>
-            skipped ??= sent.Notice.Routine == "LoadPublications" ? sent.Notice : null;
-        messages = connection
-            .StartLogicalReplication(
-                new PgOutputReplicationSlot(Database.Identifier(settings.Slot.Name)),
-                closing.Token,
-                new NpgsqlLogSequenceNumber((ulong)from.Start),
-                OptionsOf(settings, connection.PostgreSqlVersion.Major)
-            )
-            .GetAsyncEnumerator();
+        Wal = slot.Position.Wal!;
+        decoder = new(parts, Wal, from, slot.WalEnd);
     }
 
     public Position Position => decoder.Position;
@@ -58,22 +28,12 @@ internal sealed class ChangeStream : IAsyncDisposable
 
     /// <summary>Gets an LSN before which all transactions have been decoded, or 0 within a transaction.</summary>
     /// <remarks>It may be that of a message which has not been decoded yet, so it orders snapshots but is never stored.</remarks>
-    public long ReachedLsn => decoder.IsBetweenTransactions ? Math.Max(Position.Start, (long)(ulong)connection.LastReceivedLsn) : 0;
-
-    /// <summary>Returns the options for <c>pgoutput</c>, escaped for single quotes.</summary>
-    public static Dictionary<string, string?> OptionsOf(Settings settings, int majorVersion)
-    {
-        string publication = Database.Identifier(settings.Publication.Name).Replace("'", "''", StringComparison.Ordinal);
-        Dictionary<string, string?> options = new() { ["proto_version"] = "1", ["publication_names"] = publication };
-        if (majorVersion >= 14)
-            options["messages"] = "true";
-        return options;
-    }
+    public long ReachedLsn => decoder.IsBetweenTransactions ? Math.Max(Position.Start, receiver.ReceivedLsn) : 0;
 
     public static async Task<ChangeStream> OpenAsync(TaskParts parts, Position from, CancellationToken cancellation)
     {
         Database database = parts.Database;
-        LogicalReplicationConnection connection = await database.OpenReplicationAsync(cancellation);
+        LogicalReplicationConnection connection = await SlotReceiver.ConnectAsync(database, cancellation);
         try
         {
             // Before the timeline is read, so that a promotion in between is not missed.
@@ -83,10 +43,9 @@ internal sealed class ChangeStream : IAsyncDisposable
             await slot.InspectAsync(connection, cancellation);
             if (await slot.FindGapAsync(connection, from, cancellation) is { } gap)
                 throw new RetriableException($"The stream cannot continue: {gap}.");
-            connection.WalReceiverTimeout = await SilenceMaxAsync(database, cancellation);
             parts.Context.Logger.Streaming(parts.Settings.Slot.Name, Database.LsnText(from.Start));
             LogicalReplicationConnection? witness = isStandby ? await database.OpenReplicationAsync(cancellation) : null;
-            return new(connection, parts, slot.Position.Wal!, from) { witness = witness };
+            return new(connection, parts, slot, from) { witness = witness };
         }
         catch
         {
@@ -103,15 +62,14 @@ internal sealed class ChangeStream : IAsyncDisposable
     {
         do
         {
-            receiving ??= ReceiveAsync();
-            if (!receiving.IsCompleted && (batch.Records.Count > 0 || await Task.WhenAny(receiving, until) != receiving))
+            Task arrival = receiver.Arrival;
+            if (!arrival.IsCompleted && (batch.Records.Count > 0 || await Task.WhenAny(arrival, until) != arrival))
                 return;
-            await receiving;
-            receiving = null;
-            ThrowIfSkipped();
-            await decoder.DecodeAsync(buffer.AsMemory(0, length), lsn, cancellation);
-            batch.Bytes += length;
-            isWithinMessage = false;
+            await arrival;
+            receiver.ThrowIfSkipped();
+            await decoder.DecodeAsync(receiver.Message, receiver.MessageLsn, cancellation);
+            batch.Bytes += receiver.Message.Length;
+            receiver.PassMessage();
         } while (!batch.IsFull && !until.IsCompleted && (watermark is null || ReachedLsn < watermark));
     }
 
@@ -127,98 +85,23 @@ internal sealed class ChangeStream : IAsyncDisposable
     }
 
     /// <summary>Moves the position over WAL that the server has read without finding anything to send, and returns it.</summary>
-    /// <remarks>
-    /// Npgsql shows only the highest LSN of keepalives and messages together, and raises it before it delivers a message. An LSN is
-    /// therefore taken one call late, when any message that carried it has been decoded.
-    /// </remarks>
+    /// <remarks>An LSN is taken one call late, when any message that carried it has been decoded.</remarks>
     public Position PassQuietWal()
     {
-        ThrowIfSkipped();
-        if (!isWithinMessage)
+        receiver.ThrowIfSkipped();
+        if (!receiver.IsWithinMessage)
             decoder.PassTo(announced);
-        announced = (long)(ulong)connection.LastReceivedLsn;
+        announced = receiver.ReceivedLsn;
         return Position;
     }
 
-    /// <summary>Lets the server discard the WAL before an LSN.</summary>
-    public async Task ConfirmAsync(long start)
-    {
-        if (start <= confirmed || connection.LastReceivedLsn == NpgsqlLogSequenceNumber.Invalid)
-            return;
-        try
-        {
-            connection.SetReplicationStatus(new((ulong)start));
-            await connection.SendStatusUpdate();
-            confirmed = start;
-        }
-        catch (Exception failure) when (failure is InvalidOperationException or NullReferenceException)
-        {
-            // The stream has just ended, which Npgsql reports to the receiver.
-        }
-        finally
-        {
-            // A server that shuts down waits until the flushed position reaches its end, unless none is reported.
-            connection.SetReplicationStatus(NpgsqlLogSequenceNumber.Invalid);
-        }
-    }
+    /// <inheritdoc cref="SlotReceiver.ConfirmAsync"/>
+    public Task ConfirmAsync(long start) => receiver.ConfirmAsync(start);
 
     public async ValueTask DisposeAsync()
     {
-        closing.Cancel();
-        // The outcome is the cancellation, or a failure that no longer matters.
-        if (receiving is not null)
-            _ = (await Task.WhenAny(receiving)).Exception;
-        await connection.DisposeAsync();
+        await receiver.DisposeAsync();
         if (witness is not null)
             await witness.DisposeAsync();
-        closing.Dispose();
-    }
-
-    // While the server decodes a transaction of which it sends nothing, it answers only after half of wal_sender_timeout, or never.
-    private static async Task<TimeSpan> SilenceMaxAsync(Database database, CancellationToken cancellation)
-    {
-        const long leastMs = 60_000;
-        long ms = Database.Number(
-            await database.ScalarAsync("SELECT setting FROM pg_settings WHERE name = 'wal_sender_timeout'", cancellation)
-        );
-        return ms == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Max(ms, leastMs));
-    }
-
-    private static string WithoutPublication(string message) =>
-        $"PostgreSQL: {message}. A slot cannot send changes that are older than the publication, even if that exists now. "
-        + "Drop the slot; the next start names the remedies for the gap.";
-
-    // The warning arrives before every message and keepalive that would move the position past the skipped change.
-    private void ThrowIfSkipped()
-    {
-        if (skipped is { } warning)
-            throw new ConnectException(WithoutPublication(warning.MessageText));
-    }
-
-    private async Task ReceiveAsync()
-    {
-        try
-        {
-            if (!await messages.MoveNextAsync())
-                throw new EndOfStreamException("The server has ended the stream");
-            isWithinMessage = true;
-            XLogDataMessage message = messages.Current;
-            lsn = (long)(ulong)message.WalStart;
-            length = (int)message.Data.Length;
-            if (length > buffer.Length || buffer.Length > 64 * Math.Max(length, BufferBytes))
-                buffer = new byte[Math.Max(length, BufferBytes)];
-            await message.Data.ReadExactlyAsync(buffer.AsMemory(0, length));
-        }
-        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.UndefinedObject)
-        {
-            throw new ConnectException(WithoutPublication(failure.MessageText), failure);
-        }
-        catch (Exception failure) when (failure is not (PostgresException or OutOfMemoryException))
-        {
-            // A server that shuts down ends the stream with a message that Npgsql does not expect. If a confirmation notices a broken
-            // connection first, Npgsql's receiver fails on the missing connection.
-            string cause = failure is NullReferenceException ? "the connection is broken" : failure.Message;
-            throw new RetriableException($"The replication stream has ended: {cause}", failure);
-        }
     }
 }

@@ -27,13 +27,16 @@ internal sealed class SnapshotPlan(Database database, Settings settings, Survey 
 
     private string IsOld => firstXids is null ? "false" : $"txid_visible_in_snapshot({Xid}, {Database.Literal(firstXids)})";
 
-    /// <summary>Returns the scans in Debezium's order: that of the include list, and then of the names.</summary>
+    /// <summary>Returns the tables in Debezium's order: that of the include list, and then of the names.</summary>
     /// <remarks>A table whose changes do not reach its topic is not read, because its rows would go stale.</remarks>
-    public static List<Scan> Scans(Survey survey, TableFaults faults, Settings settings)
-    {
-        IEnumerable<Table> tables = survey
+    public static IEnumerable<Table> Tables(Survey survey, TableFaults faults, Settings settings) =>
+        survey
             .Captured.Where(table => settings.Snapshot.Includes(table.FullName) && faults.WhyInterrupted(table) is null)
             .OrderBy(table => settings.Tables.Included.IndexOf(table.FullName));
+
+    /// <summary>Returns the scans of some tables. A root without partitions has none.</summary>
+    public static List<Scan> Scans(IEnumerable<Table> tables, Settings settings)
+    {
         List<Scan> scans = [];
         foreach (Table table in tables)
         {

@@ -15,6 +15,7 @@ internal sealed class SnapshotReader : IAsyncDisposable
     private readonly Database database;
     private readonly Catalog catalog;
     private readonly Survey survey;
+    private readonly Table[] tables;
     private readonly List<Scan> scans;
     private readonly Provenance provenance;
     private readonly long nextXid;
@@ -44,7 +45,8 @@ internal sealed class SnapshotReader : IAsyncDisposable
         nextXid = Math.Max(Database.Number(bounds[0]), Database.Number(bounds[1]));
         xids = Invariant($"{bounds[0]}:{nextXid}:{bounds[2]}");
         catalog = new(database, parts.Rules);
-        scans = SnapshotPlan.Scans(survey, parts.Watch.FaultsIn(survey), parts.Settings);
+        tables = [.. SnapshotPlan.Tables(survey, parts.Watch.FaultsIn(survey), parts.Settings)];
+        scans = SnapshotPlan.Scans(tables, parts.Settings);
         provenance = new(new(Stamp.Now(parts.Context.Time)), nextXid, null);
     }
 
@@ -59,7 +61,7 @@ internal sealed class SnapshotReader : IAsyncDisposable
     public static async Task<SnapshotReader> BeginAsync(TaskParts parts, Position origin, string? exported, CancellationToken cancellation)
     {
         SnapshotReader reader = await OpenAsync(parts, exported, cancellation);
-        parts.Watch.NoteSnapshot(reader.scans.Select(static scan => scan.Table).Distinct());
+        parts.Watch.NoteSnapshot(reader.tables);
         reader.StartAt(OriginOf(origin) with { Snapshot = new(reader.xids, null) }, scan: 0, isResumed: false);
         return reader;
     }

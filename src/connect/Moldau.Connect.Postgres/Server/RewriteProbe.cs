@@ -23,7 +23,8 @@ internal enum OldestRow
 
 /// <summary>Represents what the first rows of a table tell.</summary>
 /// <param name="HasWitness">Whether one of them was written by the transaction that was asked for.</param>
-internal sealed record RowSample(OldestRow Oldest, bool HasWitness);
+/// <param name="IsWitnessIndexed">Whether the table is certain to have had an index when such a row was written.</param>
+internal sealed record RowSample(OldestRow Oldest, bool HasWitness = false, bool IsWitnessIndexed = false);
 
 /// <summary>Reads what the catalog and the rows tell about the new file of a table.</summary>
 internal sealed class RewriteProbe
@@ -95,7 +96,7 @@ internal sealed class RewriteProbe
         {
             await database.ExecuteAsync("ROLLBACK", cancellation);
             bool mayPass = failure.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.UndefinedTable;
-            return mayPass ? null : new(OldestRow.Unknown, HasWitness: false);
+            return mayPass ? null : new(OldestRow.Unknown);
         }
     }
 
@@ -107,6 +108,16 @@ internal sealed class RewriteProbe
             EXISTS (SELECT FROM pg_class WHERE relfilenode::bigint - {store.File} IN (1, 2)
               AND (oid = {store.Toast} OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = {store.Oid})))
             AND NOT EXISTS (SELECT FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global'))
+            """
+        );
+
+    // An index is older than a row of the sample if a survey has seen it, or if it came with the table and before the row.
+    private string HasOlderIndex() =>
+        Invariant(
+            $"""
+            EXISTS (SELECT FROM pg_attribute WHERE attrelid IN (SELECT indexrelid FROM pg_index WHERE indrelid = {store.Oid})
+              AND (NOT {surveyed.IsLaterRow()}
+                OR xmin = '{store.CreatedXid}' AND (NOT xmin = sample.xmin OR cmin::text::bigint < sample.cmin::text::bigint)))
             """
         );
 
@@ -122,12 +133,13 @@ internal sealed class RewriteProbe
               WHEN xmin = '{FileXid}' AND cmin::text::bigint <= {fileCommand} THEN {(int)OldestRow.WithFile}
               WHEN age(xmin) BETWEEN 0 AND age('{FileXid}'::xid) THEN {(int)OldestRow.AfterFile}
               WHEN {surveyed.IsLaterRow()} THEN {(int)OldestRow.WithFile}
-              ELSE {(int)OldestRow.Surveyed} END), {(int)OldestRow.None}), bool_or(xmin = '{witnessXid}')
+              ELSE {(int)OldestRow.Surveyed} END), {(int)OldestRow.None}), bool_or(xmin = '{witnessXid}'),
+              bool_or(xmin = '{witnessXid}' AND {HasOlderIndex()})
             FROM (SELECT xmin, cmin FROM {from} WHERE tableoid = {store.Oid} AND {bounds} LIMIT {SampleRows}) sample
             """
         );
-        if (await database.QueryAsync(query, cancellation) is not [["t", var oldest, var hasWitness]])
+        if (await database.QueryAsync(query, cancellation) is not [["t", var oldest, var hasWitness, var isIndexed]])
             return null;
-        return new((OldestRow)Database.Number(oldest), hasWitness == "t");
+        return new((OldestRow)Database.Number(oldest), hasWitness == "t", isIndexed == "t");
     }
 }

@@ -15,12 +15,14 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
     private static readonly TimeSpan ReleaseMax = TimeSpan.FromSeconds(10);
 
     private WalIdentity? wal;
-    private long walEnd;
     private long? confirmed;
     private bool isLost;
 
     /// <summary>Gets the earliest position from which the slot can stream.</summary>
     public Position Position => new(wal, confirmed ?? 0) { IsInitial = true };
+
+    /// <summary>Gets the end of the WAL at the moment of <see cref="InspectAsync"/>.</summary>
+    public long WalEnd { get; private set; }
 
     private string Name => settings.Slot.Name;
 
@@ -32,7 +34,7 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
     {
         ReplicationSystemIdentification system = await replication.IdentifySystem(cancellation);
         wal = new(system.SystemId, system.Timeline);
-        walEnd = (long)(ulong)system.XLogPos;
+        WalEnd = (long)(ulong)system.XLogPos;
         const string query =
             "SELECT database, plugin, active_pid, confirmed_flush_lsn, restart_lsn IS NULL OR to_jsonb(s) ->> 'wal_status' = 'lost' ";
         if (
@@ -83,8 +85,8 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
         string reach = Database.LsnText(position.Reach);
         if (position.Wal is { } known && known.SystemId != wal!.SystemId)
             return $"the offset belongs to the PostgreSQL system {known.SystemId}, but this address has {wal.SystemId}";
-        if (position.Reach > walEnd)
-            return $"the offset is at {reach}, but the WAL ends at {Database.LsnText(walEnd)}, so the database was restored or replaced";
+        if (position.Reach > WalEnd)
+            return $"the offset is at {reach}, but the WAL ends at {Database.LsnText(WalEnd)}, so the database was restored or replaced";
         if (
             position.Wal is { Timeline: var old }
             && old != wal!.Timeline
@@ -96,34 +98,6 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
         return start > position.Reach
             ? $"the offset is at {reach}, but the replication slot {Name} has only the changes after {Database.LsnText(start)}"
             : null;
-    }
-
-    /// <summary>Returns why the WAL before a stored position is not the one that the connector has read, or null.</summary>
-    /// <remarks>
-    /// A server that is reset to a copy of its files keeps its system id and timeline, and soon writes other changes at the same LSNs. Its
-    /// slot has gone back too, so the slot can show those changes. After a crash it shows the ones that have been read.
-    /// </remarks>
-    public async Task<string?> FindResetAsync(Position stored, CancellationToken cancellation)
-    {
-        // A slot that is never confirmed would have to decode all of its WAL twice.
-        if (stored.LastCommit is not { } expected || confirmed >= stored.Start || !settings.Slot.IsConfirmed)
-            return null;
-        LastCommit? found;
-        try
-        {
-            found = await PeekLastCommitAsync(stored.Start, cancellation);
-        }
-        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.UndefinedObject)
-        {
-            // The publication is younger than those changes, so they were read with another one.
-            return null;
-        }
-        bool isInSlot = expected.TimeUs != 0 && expected.Lsn > confirmed;
-        bool isSame = isInSlot ? found == expected : found is null || found.Lsn <= expected.Lsn;
-        if (isSame)
-            return null;
-        return $"the WAL before the offset at {Database.LsnText(stored.Start)} has other transactions than the connector has read, so the "
-            + "database was restored from a copy";
     }
 
     /// <summary>Returns if the configuration says how to continue after a gap.</summary>
@@ -205,26 +179,6 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
             { Slot.IsDroppedOnStop: true } when isSameSystem => "slot.drop.on.stop",
             _ => null,
         };
-
-    private async Task<LastCommit?> PeekLastCommitAsync(long endLsn, CancellationToken cancellation)
-    {
-        string end = Database.Literal(Database.LsnText(endLsn));
-        IEnumerable<string> options = ChangeStream
-            .OptionsOf(settings, database.MajorVersion)
-            .Select(static option => $"'{option.Key}', '{option.Value}'");
-        string query = $"""
-            SELECT encode(data, 'hex') FROM pg_logical_slot_peek_binary_changes({Database.Literal(Name)}, {end}, NULL, {string.Join(
-                ", ",
-                options
-            )})
-            WHERE get_byte(data, 0) = ascii('C') AND lsn <= {end} ORDER BY lsn DESC LIMIT 1
-            """;
-        if (await database.ScalarAsync(query, cancellation) is not { } hex)
-            return null;
-        MessageReader commit = new(Convert.FromHexString(hex));
-        commit.Bytes(10); // The kind, flags, and the LSN at which the commit begins.
-        return new(commit.Int64(), commit.Time().UnixUs);
-    }
 
     private async Task<bool> CanFailOverAsync(CancellationToken cancellation)
     {

@@ -89,6 +89,9 @@ internal sealed class Survey
     /// <summary>Returns the table under whose name PostgreSQL sends the changes of a table or partition.</summary>
     public Table SentAs(Table store) => Publication?.SentAs(store) ?? store;
 
+    /// <summary>Returns whether the publication sends a truncation of a table or partition alone.</summary>
+    public bool SendsTruncationOf(Table store) => Publication?.Sent.HasFlag(Operations.Truncate) == true && SentAs(store).Oid == store.Oid;
+
     /// <summary>Returns the columns of a captured table. They are read only if the configuration hides columns, or has an outbox.</summary>
     public IReadOnlyList<ColumnName> ColumnsOf(Table table) => [.. columns?[table.Oid] ?? []];
 

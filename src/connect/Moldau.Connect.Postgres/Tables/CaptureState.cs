@@ -33,7 +33,12 @@ internal sealed record StoreRecord(long Oid, long File, string[] Memberships)
 
 /// <summary>Represents the first change of a store that was empty.</summary>
 /// <param name="IsSplit">Whether its transaction has altered the store and then changed it again, so that it may have used two files.</param>
-internal sealed record FirstChange(uint Xid, long Lsn, bool IsSplit = false);
+internal sealed record FirstChange(uint Xid, long Lsn, bool IsSplit = false)
+{
+    /// <summary>Returns whether it is certain to belong to another transaction than an id, which may be that of a subtransaction.</summary>
+    /// <remarks>A subtransaction has a higher id than its parent.</remarks>
+    public bool IsAfter(long xid) => unchecked((int)(Xid - (uint)xid)) > 0;
+}
 
 /// <summary>Represents the columns of a table that has masked or excluded ones, as they were while none of those was missing.</summary>
 /// <param name="Known">The names of all columns.</param>

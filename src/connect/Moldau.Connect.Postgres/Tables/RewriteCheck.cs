@@ -26,9 +26,12 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
 
         /// <summary>That has happened to a column of the key.</summary>
         NewKeys = 8,
+
+        /// <summary>The transaction that has made the file has filled it and truncated it again, which makes no further file.</summary>
+        TruncatedInPlace = 16,
     }
 
-    private bool IsTruncationSent => survey.Publication?.Sent.HasFlag(Operations.Truncate) == true && survey.SentAs(store).Oid == store.Oid;
+    private bool IsTruncationSent => survey.SendsTruncationOf(store);
 
     // PostgreSQL refuses SET UNLOGGED for a table that a publication lists by name.
     private bool WasListed => survey.Publication?.ListedBy(store) is { } xid && was.Surveyed!.Sees((uint)xid);
@@ -51,11 +54,9 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
 
     private Risks RisksIn(RewriteProbe probe)
     {
-        Risks risks = Risks.None;
-        // The stream has had the truncation of a root, but not that of a single partition.
-        if (!IsTruncationSent && !settings.Skips(Operations.Truncate) && probe.FileXid != was.TruncatedXid)
-            risks |= Risks.Truncated;
-        if (probe.IsFromTruncation || (was.Toast != 0 && was.Toast == store.Toast))
+        bool isFirstFile = store.File == was.File;
+        Risks risks = IsTruncationSent || settings.Skips(Operations.Truncate) ? Risks.None : RiskOfTruncation(probe, isFirstFile);
+        if (isFirstFile || probe.IsFromTruncation || (was.Toast != 0 && was.Toast == store.Toast))
             return risks;
         if (!WasListed)
             risks |= Risks.Unlogged;
@@ -66,15 +67,26 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
         return risks;
     }
 
+    // The stream has had the truncation of a root, but not that of a single partition.
+    private Risks RiskOfTruncation(RewriteProbe probe, bool isFirstFile)
+    {
+        if (!isFirstFile && probe.FileXid != was.TruncatedXid)
+            return Risks.Truncated;
+        return was.Refill?.IsAfter(isFirstFile ? store.CreatedXid : probe.FileXid) == false ? Risks.TruncatedInPlace : Risks.None;
+    }
+
     private Risks Remaining(Risks risks, RewriteProbe probe, RowSample sample)
     {
+        // A truncation rebuilds the indexes, after which the stream describes the table again.
+        if (sample.IsWitnessIndexed && was.Refill is { IsSplit: false })
+            risks &= ~Risks.TruncatedInPlace;
         bool mayBeSkippedTruncation = !IsTruncationSent && settings.Skips(Operations.Truncate);
         bool isEmptyFileRight = mayBeSkippedTruncation || WasEmptyAtFile(probe, sample);
         return sample.Oldest switch
         {
             OldestRow.Surveyed => Risks.None,
             OldestRow.None when !table.HasRecords => Risks.None,
-            OldestRow.None or OldestRow.AfterFile when isEmptyFileRight => risks & Risks.Truncated,
+            OldestRow.None or OldestRow.AfterFile when isEmptyFileRight => risks & (Risks.Truncated | Risks.TruncatedInPlace),
             _ => risks,
         };
     }
@@ -86,16 +98,19 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
             return false;
         if (was.Refill is not { } first)
             return true;
-        // A subtransaction has a higher id than its parent, so a change with a higher id still belongs to a later transaction.
         bool isFileOfEmptying = probe.FileXid == was.TruncatedXid || probe.FileXid == store.CreatedXid;
-        bool isRefillLater = unchecked((int)(first.Xid - (uint)probe.FileXid)) > 0;
-        return (isFileOfEmptying && isRefillLater) || (sample.HasWitness && !first.IsSplit);
+        return (isFileOfEmptying && first.IsAfter(probe.FileXid)) || (sample.HasWitness && !first.IsSplit);
     }
 
     private void Record(Risks risks)
     {
         if (risks.HasFlag(Risks.Truncated) && table.HasRecords)
             states.MarkStale(file.Table, $"{store} was truncated or rewritten, and the publication does not send its truncations.");
+        if (risks.HasFlag(Risks.TruncatedInPlace))
+            states.MarkStale(
+                file.Table,
+                $"{store} may have been truncated by the transaction that has filled it, and the publication does not send its truncations."
+            );
         if (risks.HasFlag(Risks.Unlogged))
             MarkGap($"{store} was rewritten, and may have been unlogged for some time, because the publication does not list it by name.");
         else if (risks.HasFlag(Risks.NewKeys))

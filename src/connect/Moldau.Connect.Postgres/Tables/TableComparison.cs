@@ -1,6 +1,6 @@
 namespace Moldau.Connect.Postgres;
 
-/// <summary>Represents a store that has another file than the recorded one. The stream may still bring a truncation that explains it.</summary>
+/// <summary>Represents a store whose file no survey has seen. The stream may still bring a truncation that explains it.</summary>
 /// <param name="Lsn">The LSN by which it would have.</param>
 internal sealed record NewFile(string Table, Table Store, long Lsn);
 
@@ -161,7 +161,8 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
     private StoreRecord Follow(Table store, Table table, StoreRecord was)
     {
         StoreRecord now = RecordOf(store, table);
-        if (was.File == 0 || was.File == now.File)
+        bool mayHideTruncation = was.IsNew && !survey.SendsTruncationOf(store);
+        if (was.File == 0 || (was.File == now.File && !mayHideTruncation))
             return now;
         newFiles.Add(new(table.FullName, store, survey.Lsn));
         return was with { Memberships = now.Memberships, Surveyed = was.Surveyed ?? surveyed };
