@@ -1,9 +1,13 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using Avro.File;
 using Avro.Generic;
 using Microsoft.Extensions.Time.Testing;
+using Moldau.Client.Producing;
 using Moldau.ObjectStores;
+using Moldau.Processes;
 using Moldau.Runtime;
+using Moldau.Testing;
 
 namespace Moldau.Connect.Sinks.Tests;
 
@@ -37,6 +41,91 @@ public sealed class FileSurveyTests : IDisposable
 
         Assert.Contains("already reach offset 19", wait.Message, StringComparison.Ordinal);
         Assert.Equal(30, sink.Offsets[Orders]);
+    }
+
+    // Every second offset is unused, every fifth record is a tombstone, and each value has line breaks.
+    [Theory]
+    [InlineData("format.class=JsonFormat")]
+    [InlineData("format.class=StringFormat", "s3.compression.type=gzip")]
+    [InlineData("format.class=ByteArrayFormat")]
+    [InlineData("format.class=ByteArrayFormat", "format.bytearray.separator=")]
+    [InlineData("format.class=ByteArrayFormat", "format.bytearray.separator=--", "format.bytearray.extension=.json")]
+    [InlineData("format.class=ByteArrayFormat", "partitioner.class=HourlyPartitioner", "timestamp.extractor=Record")]
+    [InlineData("format.class=AvroFormat", "behavior.on.null.values=write", "store.kafka.keys=true")]
+    public async Task A_rewind_by_one_record_waits_also_if_offsets_are_unused_and_records_have_their_separator(params string[] settings)
+    {
+        bool isText = settings[0] == "format.class=StringFormat";
+        SinkRecord[] records = [.. Enumerable.Range(0, 60).Select(RecordAt)];
+        await using SinkTaskDriver sink = await Sink(bucket, ["behavior.on.null.values=ignore", "flush.size=20", .. settings]).Started();
+        records.ToList().ForEach(sink.History.Add);
+        await sink.PutAsync(records[..30]);
+        int last = settings.Contains("behavior.on.null.values=write") ? 19 : 23;
+
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => ContinueWithAsync(last));
+        await ContinueWithAsync(last + 1);
+
+        Assert.Contains($"already reach offset {records[last].Offset},", wait.Message, StringComparison.Ordinal);
+        Assert.InRange(sink.Offsets[Orders], records[last + 20].Offset, long.MaxValue);
+
+        SinkRecord RecordAt(int index)
+        {
+            string text = string.Concat(Enumerable.Repeat("a-\n", index % 3));
+            object value = isText ? text : Encoding.UTF8.GetBytes(text + "b");
+            return Record(2 * index, null, key: index) with
+            {
+                ValueSchema = isText ? Schema.String : Schema.Bytes,
+                Value = index % 5 == 4 ? null : value,
+                TimestampMs = index % 2 * 3_600_000,
+            };
+        }
+
+        async Task ContinueWithAsync(int index)
+        {
+            sink.Commits[Orders] = new(records[index].Offset, Note: null);
+            await sink.StartAsync();
+            await sink.PutAsync(records[index..]);
+        }
+    }
+
+    [Theory]
+    [InlineData("delete", true)]
+    [InlineData("compact", false)]
+    public async Task A_worker_finds_the_end_of_a_file_of_bytes_in_the_topic_unless_that_is_compacted(string policy, bool isFound)
+    {
+        await using TestKafka kafka = await TestKafka.StartAsync();
+        await using TestConnect worker = await kafka.StartConnectAsync(new ConnectPlugins().AddSinks(bucket));
+        await kafka.CreateTopicAsync("orders", configuration: Config($"cleanup.policy={policy}"));
+        await using Producer producer = new(kafka.Client, new() { TransactionalId = "writer" });
+        foreach (string value in (string[])["a\na", "b", "c\n", "d"])
+        {
+            await using Transaction transaction = await producer.BeginTransactionAsync();
+            await transaction.EnqueueAsync(new("orders", "key"u8.ToArray(), Encoding.UTF8.GetBytes(value)));
+            await transaction.CommitAsync();
+        }
+        await File.WriteAllTextAsync(NewFile(0, ".bin"), "a\na\nb\nc\n\n");
+        await kafka.Client.Admin.Groups.AlterOffsetsAsync("connect-archive", [new(Orders, 4)]);
+
+        await worker.RunAsync(
+            "archive",
+            Config(
+                "connector.class=S3Sink",
+                "topics=orders",
+                "s3.bucket.name=b",
+                "format.class=ByteArrayFormat",
+                "key.converter=ByteArrayConverter",
+                "value.converter=ByteArrayConverter",
+                "flush.size=2"
+            )
+        );
+
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
+        PollPace pace = new(TimeSpan.FromMilliseconds(50));
+        while (bucket.Keys.Length == 1 && !await IsWaitingAsync())
+            await pace.PauseAsync(limit.Token);
+        Assert.Equal(isFound, await IsWaitingAsync());
+
+        async Task<bool> IsWaitingAsync() =>
+            (await worker.Http.GetStringAsync("connectors?expand=status")).Contains("already reach offset 4,", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,6 +28,7 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
     private readonly ErrorPolicy errors;
     private readonly Consumer consumer;
     private readonly SinkPartitions open;
+    private readonly SinkHistory history;
 
     // The consumer's own patterns lack Java's syntax, such as the lookahead that leaves out a dead letter topic.
     private readonly JavaRegex? pattern;
@@ -54,7 +55,9 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         pattern = job.Settings.Sink.Pattern;
         task = connector.CreateTask();
         int? batchRecords = connector.BatchRecords(job.Settings.PluginValues);
-        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector, batchRecords) with { OnRecordsLost = NoteMissed };
+        ConsumerOptions options = job.Settings.Clients.ConsumerOptions(job.Id.Connector, batchRecords);
+        history = new(job.Settings, client, options);
+        options = options with { OnRecordsLost = NoteMissed };
         // The consumer is subscribed to the names that match a pattern, and would create a deleted topic again.
         consumer = new(client, pattern is null ? options : options with { AllowTopicCreation = false });
         GroupId = options.GroupId!;
@@ -115,6 +118,9 @@ internal sealed class SinkLoop : ISinkTaskContext, IRebalanceListener
         end.ThrowIfFailed();
         return end.Offset;
     }
+
+    public IAsyncEnumerable<SinkRecord> ReadAsync(TopicPartition partition, long offset, CancellationToken cancellation) =>
+        history.ReadAsync(partition, offset, cancellation);
 
     public void Seek(TopicPartition partition, long offset)
     {

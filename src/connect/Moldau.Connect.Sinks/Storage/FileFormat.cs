@@ -25,6 +25,9 @@ internal abstract class FileFormat
 {
     public abstract string Extension { get; }
 
+    /// <summary>Gets whether a record may contain what separates records, so that a file does not tell their number.</summary>
+    public bool SeparatesAmbiguously => this is LineFormat and not JsonFormat;
+
     /// <param name="key">The key that names the format.</param>
     /// <param name="lines">How formats without a container are written.</param>
     /// <exception cref="ConfigException">There is no such format.</exception>
@@ -35,7 +38,7 @@ internal abstract class FileFormat
         bool hasNumericDecimals = config.GetString("json.decimal.format") == "NUMERIC";
         return config.GetString(key).Split('.')[^1] switch
         {
-            "JsonFormat" => new LineFormat(".json", lines.IsCompressed, "\n", Json(hasNumericDecimals, replacesNull)),
+            "JsonFormat" => new JsonFormat(lines.IsCompressed, Json(hasNumericDecimals, replacesNull)),
             "StringFormat" => new LineFormat(".txt", lines.IsCompressed, "\n", static (_, value, target) =>
                 Encoding.UTF8.GetBytes(JavaText.Of(value), target)
             ),
@@ -79,12 +82,21 @@ internal abstract class FileFormat
 internal class LineFormat(string extension, bool isCompressed, string separator, Action<Schema?, object, IBufferWriter<byte>> write)
     : FileFormat
 {
+    private readonly byte[] separatorBytes = Encoding.UTF8.GetBytes(separator);
+
     public override string Extension => isCompressed ? extension + ".gz" : extension;
+
+    /// <summary>Returns whether a key has the extension of this format, with or without compression.</summary>
+    public bool Names(string key) =>
+        key.EndsWith(extension, StringComparison.Ordinal) || key.EndsWith(extension + ".gz", StringComparison.Ordinal);
+
+    /// <summary>Counts the separator's last byte, so that the sum does not depend on where pieces end. Without one, each byte counts.</summary>
+    public int CountSeparators(ReadOnlySpan<byte> bytes) => separatorBytes is [.., var last] ? bytes.Count(last) : bytes.Length;
 
     public override void Encode(Schema? schema, object value, ArrayBufferWriter<byte> target)
     {
         write(schema, value, target);
-        Encoding.UTF8.GetBytes(separator, target);
+        target.Write(separatorBytes);
     }
 
     // A gzip file may have several members.
@@ -99,6 +111,10 @@ internal class LineFormat(string extension, bool isCompressed, string separator,
         return member.ToArray();
     }
 }
+
+/// <summary>A line of JSON for each value.</summary>
+internal sealed class JsonFormat(bool isCompressed, Action<Schema?, object, IBufferWriter<byte>> write)
+    : LineFormat(".json", isCompressed, "\n", write);
 
 /// <summary>The bytes of each value, with a separator.</summary>
 internal sealed class ByteArrayFormat(LineOptions options)

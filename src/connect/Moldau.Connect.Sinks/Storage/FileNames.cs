@@ -17,8 +17,14 @@ internal sealed partial class FileNames(StorageSettings settings, string prefix)
 
     public static string FolderOf(string topic) => Partitioner.Escape(topic) + "/";
 
-    /// <summary>Returns whether a file holds values, and not the keys or headers of the same records.</summary>
-    public static bool HoldsValues(string key) => !KeysOrHeaders().IsMatch(key);
+    /// <summary>Returns the part of the records that a file holds.</summary>
+    public static FilePart PartOf(string key) =>
+        KeysOrHeaders().Match(key).Groups[1].Value switch
+        {
+            "keys" => FilePart.Keys,
+            "headers" => FilePart.Headers,
+            _ => FilePart.Values,
+        };
 
     /// <summary>Returns the key of a file up to its offsets.</summary>
     /// <exception cref="DataException">No store takes the folder.</exception>

@@ -9,18 +9,25 @@ namespace Moldau.Connect.Sinks.Storage;
 /// <param name="Offset">The highest offset that they are known to have, or -1.</param>
 /// <param name="LastKey">The file with the highest offset in its name.</param>
 /// <param name="Denial">Why the store has not shown the files, or null.</param>
-internal sealed record FileReach(long Offset, string? LastKey, string? Denial = null);
+internal sealed record FileReach(long Offset, string? LastKey, string? Denial = null)
+{
+    /// <summary>Gets whether the offset follows from the number of records in the files, and is not written there.</summary>
+    public bool IsCounted { get; init; }
+}
 
 /// <summary>
 /// Finds out from the store how far the files of partitions reach. It works in the background, because listing a large archive takes longer
 /// than a task may go without a poll.
 /// </summary>
-internal sealed class FileSurvey(IObjectStore store, StorageSettings settings, FileNames names, TimeProvider time) : IDisposable
+/// <param name="newSettings">Returns settings with buffers of their own.</param>
+internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSettings, FileNames names, ISinkTaskContext context)
+    : IDisposable
 {
     private const int NewestFilesMax = 200;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    private readonly StorageSettings settings = newSettings();
     private readonly Dictionary<(string Folder, string Topic), Task<Dictionary<int, PriorityQueue<ListedFile, long>>>> listings = [];
     private readonly Dictionary<(string Folder, TopicPartition Partition), Task<FileReach>> reaches = [];
     private CancellationTokenSource forgetting = new();
@@ -39,18 +46,18 @@ internal sealed class FileSurvey(IObjectStore store, StorageSettings settings, F
         string folder = FileNames.FolderOf(record.Topic);
         if (!reaches.TryGetValue((folder, record.Origin), out Task<FileReach>? reach))
         {
-            reach = FindAsync(folder, record.Origin, forgetting.Token);
+            reach = FindAsync(record.Topic, record.Origin, forgetting.Token);
             reaches[(folder, record.Origin)] = reach;
         }
         try
         {
-            return await reach.WaitAsync(Patience, time, cancellation);
+            return await reach.WaitAsync(Patience, context.Time, cancellation);
         }
         catch (TimeoutException)
         {
             throw new PostponedException(
                 record,
-                $"the sink is still listing {store.Address}/{folder}, to find out which records its files have. It goes on by itself"
+                $"the sink is still reading {store.Address}/{folder}, to find out which records its files have. It goes on by itself"
             );
         }
     }
@@ -63,8 +70,9 @@ internal sealed class FileSurvey(IObjectStore store, StorageSettings settings, F
         reaches.Clear();
     }
 
-    private async Task<FileReach> FindAsync(string folder, TopicPartition partition, CancellationToken cancellation)
+    private async Task<FileReach> FindAsync(string topic, TopicPartition partition, CancellationToken cancellation)
     {
+        string folder = FileNames.FolderOf(topic);
         if (!listings.TryGetValue((folder, partition.Topic), out Task<Dictionary<int, PriorityQueue<ListedFile, long>>>? listing))
         {
             listing = Task.Run(() => ListAsync(folder, partition.Topic, cancellation), cancellation);
@@ -78,7 +86,7 @@ internal sealed class FileSurvey(IObjectStore store, StorageSettings settings, F
             [
                 .. files.UnorderedItems.Select(static each => each.Element).OrderByDescending(static file => file.Offset),
             ];
-            return new(await LastOffsetAsync(newest, cancellation), newest[0].Info.Key);
+            return await ReachOfAsync(partition, topic, newest, cancellation);
         }
         catch (ObjectStoreException failure) when (failure.Failure == ObjectStoreFailure.Denied)
         {
@@ -115,35 +123,15 @@ internal sealed class FileSurvey(IObjectStore store, StorageSettings settings, F
     }
 
     // A name in S3 has only the first offset. The label has the last offset of the files that were written together.
-    private async Task<long> LastOffsetAsync(ListedFile[] newest, CancellationToken cancellation)
+    private async Task<FileReach> ReachOfAsync(TopicPartition origin, string topic, ListedFile[] newest, CancellationToken cancellation)
     {
         ListedFile last = newest[0];
         if (settings.NamesLastOffset)
-            return last.Offset;
+            return new(last.Offset, last.Info.Key);
         string? label = store is ILabelingStore labels ? await labels.ReadLabelAsync(last.Info.Key, cancellation) : null;
-        bool isLabeled = long.TryParse(label, CultureInfo.InvariantCulture, out long offset);
-        return Math.Max(last.Offset, isLabeled ? offset : await CountedOffsetAsync(newest, cancellation));
+        if (long.TryParse(label, CultureInfo.InvariantCulture, out long labeled))
+            return new(Math.Max(last.Offset, labeled), last.Info.Key);
+        long counted = await new UnlabeledFiles(store, newSettings(), context).FindReachAsync(origin, topic, newest, cancellation);
+        return new(Math.Max(last.Offset, counted), last.Info.Key) { IsCounted = counted > last.Offset };
     }
-
-    // Files that begin at an offset or later and hold N records reach at least N - 1 further. That is exact for the files that were written
-    // last, unless offsets are unused. These files have one folder each, and at most flush.size records together.
-    private async Task<long> CountedOffsetAsync(ListedFile[] newest, CancellationToken cancellation)
-    {
-        // Other writers repeat records in the clock's next folder after a crash, and those must not count twice.
-        int filesMax = settings.Partitioner.FollowsClock ? 1 : newest.Length;
-        HashSet<string?> folders = [];
-        long records = 0;
-        long reach = -1;
-        foreach (ListedFile file in newest.Where(static file => FileNames.HoldsValues(file.Info.Key)).Take(filesMax))
-        {
-            if (records >= settings.FlushSize || !folders.Add(Path.GetDirectoryName(file.Info.Key)))
-                break;
-            records += await RecordCounts.OfAsync(store, file.Info, cancellation);
-            reach = Math.Max(reach, file.Offset + records - 1);
-        }
-        return reach;
-    }
-
-    /// <param name="Offset">The highest offset in its name.</param>
-    private sealed record ListedFile(ObjectInfo Info, long Offset);
 }

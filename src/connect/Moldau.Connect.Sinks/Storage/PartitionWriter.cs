@@ -123,11 +123,16 @@ internal sealed class PartitionWriter(
                 hash.Append(piece.Span);
             if (await stored.HasAsync(file.Key, hash.GetCurrentHashAsUInt128(), cancellation))
                 continue;
+            string doubt = last.IsCounted
+                ? $". Offset {last.Offset} follows from the number of records in that file. If nobody has reset the offsets, and the sink "
+                    + "leaves out more records than the file's writer did, move that file away until the sink has written one"
+                : "";
             throw new RetriableException(
                 $"the files of {partition} in {store.Address} already reach offset {last.Offset}, in {last.LastKey}, but the records from "
                     + $"offset {open.FirstOffset} on would make other files, such as {file.Key}. If the topic was created again, or "
                     + "another connector or cluster writes there, give this connector another topics.dir. If its offsets were reset, "
                     + "move away all files with the records that are to be written again, or set the offset back to where it was"
+                    + doubt
             );
         }
     }

@@ -15,20 +15,23 @@ internal static class RecordCounts
     private const int AvroLongBytesMax = 10;
 
     /// <summary>
-    /// Returns the number of records in a file, or 0 if it cannot be known: the file is archived or damaged, or holds bytes or strings, which
-    /// may contain their own separator.
+    /// Returns the number of records in a file, or that of its separators if it has the sink's format and that format has them. Returns 0 if
+    /// the file is archived or damaged, or has another format without a count.
     /// </summary>
-    public static async Task<long> OfAsync(IObjectStore store, ObjectInfo file, CancellationToken cancellation)
+    public static async Task<long> OfAsync(IObjectStore store, ObjectInfo file, FileFormat format, CancellationToken cancellation)
     {
         await using BufferedStream content = new(new StoredFileStream(store, file), ReadBytes);
+        bool isCompressed = file.Key.EndsWith(".gz", StringComparison.Ordinal);
+        await using Stream plain = isCompressed ? new GZipStream(content, CompressionMode.Decompress, leaveOpen: true) : content;
         try
         {
-            return Path.GetExtension(file.Key) switch
+            if (format is LineFormat lines && lines.Names(file.Key))
+                return await SumAsync(plain, lines.CountSeparators, cancellation);
+            return Path.GetExtension(isCompressed ? file.Key[..^".gz".Length] : file.Key) switch
             {
-                ".json" => await OfLinesAsync(content, cancellation),
-                ".gz" when file.Key.EndsWith(".json.gz", StringComparison.Ordinal) => await OfCompressedLinesAsync(content, cancellation),
-                ".avro" => await OfAvroAsync(content, cancellation),
-                ".parquet" => await OfParquetAsync(content, cancellation),
+                ".json" => await SumAsync(plain, static bytes => bytes.Count((byte)'\n'), cancellation),
+                ".avro" when !isCompressed => await OfAvroAsync(content, cancellation),
+                ".parquet" when !isCompressed => await OfParquetAsync(content, cancellation),
                 _ => 0,
             };
         }
@@ -39,23 +42,17 @@ internal static class RecordCounts
         }
     }
 
-    private static async Task<long> OfLinesAsync(Stream file, CancellationToken cancellation)
+    private static async Task<long> SumAsync(Stream file, Func<ReadOnlySpan<byte>, int> count, CancellationToken cancellation)
     {
         byte[] buffer = new byte[64 << 10];
-        long lines = 0;
+        long sum = 0;
         int length;
         do
         {
             length = await file.ReadAsync(buffer, cancellation);
-            lines += buffer.AsSpan(0, length).Count((byte)'\n');
+            sum += count(buffer.AsSpan(0, length));
         } while (length > 0);
-        return lines;
-    }
-
-    private static async Task<long> OfCompressedLinesAsync(Stream file, CancellationToken cancellation)
-    {
-        await using GZipStream lines = new(file, CompressionMode.Decompress, leaveOpen: true);
-        return await OfLinesAsync(lines, cancellation);
+        return sum;
     }
 
     private static async Task<long> OfParquetAsync(Stream file, CancellationToken cancellation)

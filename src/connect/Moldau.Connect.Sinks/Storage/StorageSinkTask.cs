@@ -36,7 +36,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         files = new(settings, names, connector.OpenFilesMax);
         store = place.Open(new ThreadPoolScheduler(context.Time, context.Logger.StoreFailed), connector.Providers);
         StoredFiles stored = new(store);
-        survey = new(store, settings, names, context.Time);
+        survey = new(store, () => connector.SettingsOf(config), names, context);
         uploads = new(store, stored, context.Logger);
         writer = new(store, settings, files, survey, stored, uploads, context);
         return default;

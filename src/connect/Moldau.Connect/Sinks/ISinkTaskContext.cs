@@ -55,6 +55,13 @@ public interface ISinkTaskContext : ITaskContext
     ValueTask<long> FindEndOffsetAsync(TopicPartition partition, CancellationToken cancellation);
 
     /// <summary>
+    /// Reads a partition from an offset to its present end, with converters and transformations, and without the records that these refuse.
+    /// It changes no position, and may run beside the calls of the worker.
+    /// </summary>
+    /// <returns>No record if some may be missing: the partition begins after the offset, or its topic is known to be compacted.</returns>
+    IAsyncEnumerable<SinkRecord> ReadAsync(TopicPartition partition, long offset, CancellationToken cancellation);
+
+    /// <summary>
     /// Makes the worker continue a partition of this task at an offset, for a sink that keeps its offsets in the other system.
     /// </summary>
     void Seek(TopicPartition partition, long offset);

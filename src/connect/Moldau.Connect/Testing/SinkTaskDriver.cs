@@ -39,6 +39,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
     /// <summary>Gets the offset after the last record of each partition. A partition that is missing here has no end.</summary>
     public IDictionary<TopicPartition, long> EndOffsets { get; } = new Dictionary<TopicPartition, long>();
 
+    /// <summary>Gets the records for <see cref="ISinkTaskContext.ReadAsync"/>, in order and as they are after the transformations.</summary>
+    public IList<SinkRecord> History { get; } = [];
+
     /// <summary>Gets or sets whether the group refuses commits, as it does for a task whose partitions have moved.</summary>
     public bool IsFenced { get; set; }
 
@@ -146,6 +149,9 @@ public sealed class SinkTaskDriver(ConnectPlugins plugins, IReadOnlyDictionary<s
 
     ValueTask<long> ISinkTaskContext.FindEndOffsetAsync(TopicPartition partition, CancellationToken cancellation) =>
         new(EndOffsets.TryGetValue(partition, out long end) ? end : long.MaxValue);
+
+    IAsyncEnumerable<SinkRecord> ISinkTaskContext.ReadAsync(TopicPartition partition, long offset, CancellationToken cancellation) =>
+        History.Where(record => record.Origin == partition && record.Offset >= offset).ToAsyncEnumerable();
 
     private protected override ValueTask StartTaskAsync(ConnectConfig taskConfig, CancellationToken cancellation)
     {
