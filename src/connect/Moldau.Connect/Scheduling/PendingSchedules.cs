@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Connect.Scheduling;
 
-/// <summary>Holds the pending schedules of a partition without their records: 24 bytes for each, and 36 for an id. Not thread-safe.</summary>
+/// <summary>Holds the pending schedules of a partition without their records: 24 bytes for each, and 26 for an id. Not thread-safe.</summary>
 internal sealed class PendingSchedules
 {
     /// <summary>The entries of a page. A removal moves those behind it, and growth copies no other page.</summary>

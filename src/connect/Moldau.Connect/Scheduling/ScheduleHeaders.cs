@@ -1,20 +1,9 @@
 using System.Globalization;
-using System.IO.Hashing;
 using System.Text;
 using Moldau.Client.Producing;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Connect.Scheduling;
-
-/// <summary>Identifies the schedules that replace each other, by a hash of 128 bits: ids may be long, and millions are in memory.</summary>
-internal readonly record struct ScheduleId(ulong High, ulong Low)
-{
-    public static ScheduleId Of(ReadOnlySpan<byte> id)
-    {
-        UInt128 hash = XxHash128.HashToUInt128(id);
-        return new ScheduleId((ulong)(hash >> 64), (ulong)(hash & ulong.MaxValue));
-    }
-}
 
 /// <summary>
 /// Represents what the headers of a record in the topic of schedules say. It depends on nothing but the record, so that a task that reads

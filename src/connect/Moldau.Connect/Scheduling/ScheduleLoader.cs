@@ -8,6 +8,9 @@ namespace Moldau.Connect.Scheduling;
 /// <summary>Reads the records of schedules again, in one pass over their partition. Takes one call at a time.</summary>
 internal sealed class ScheduleLoader(KafkaClient client) : IAsyncDisposable
 {
+    /// <summary>The size of a partition's fetches. The pool keeps several buffers of twice that size for each consumer.</summary>
+    public const int FetchBytes = 256 * 1024;
+
     /// <summary>The number of unwanted records from which a seek is faster than reading on.</summary>
     private const int SeekDistance = 2000;
 
@@ -24,6 +27,7 @@ internal sealed class ScheduleLoader(KafkaClient client) : IAsyncDisposable
             IsolationLevel = IsolationLevel.ReadUncommitted,
             // A fetch that has read ahead to the end of the log holds up the one after a seek.
             FetchWaitMax = PollTimeout,
+            PartitionBytesMax = FetchBytes,
         }
     );
 

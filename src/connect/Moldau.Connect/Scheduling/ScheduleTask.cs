@@ -131,6 +131,7 @@ internal sealed class ScheduleTask : SourceTask
             IsolationLevel = IsolationLevel.ReadCommitted,
             // The list of a larger poll would be garbage in the large object heap.
             PollRecordsMax = 500,
+            PartitionBytesMax = ScheduleLoader.FetchBytes,
         };
         consumer = new Consumer(client!, options);
         loader = new ScheduleLoader(client!);

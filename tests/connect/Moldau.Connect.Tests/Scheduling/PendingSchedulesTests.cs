@@ -18,7 +18,7 @@ public sealed class PendingSchedulesTests
         var latest = new Dictionary<ScheduleId, long>();
         for (long offset = 0; offset < 60_000; offset += random.Next(1, 3))
         {
-            var id = new ScheduleId(0, (ulong)random.Next(20_000));
+            var id = new ScheduleId(0, (uint)random.Next(20_000));
             Assert.Equal(latest.TryGetValue(id, out long former) && offsets.Remove(former), pending.Remove(id));
             pending.Add(new ScheduleTurn(Today, offset), 100, id, 0, isBlocked: false);
             offsets.Add(offset);
@@ -49,7 +49,7 @@ public sealed class PendingSchedulesTests
     }
 
     [Fact]
-    public void A_million_distant_schedules_with_ids_allocate_less_than_85_bytes_each()
+    public void A_million_distant_schedules_with_ids_allocate_less_than_55_bytes_each()
     {
         const int Schedules = 1_000_000;
         var pending = new PendingSchedules();
@@ -58,12 +58,12 @@ public sealed class PendingSchedulesTests
         for (int offset = 0; offset < Schedules; offset++)
         {
             var turn = new ScheduleTurn(Today + DayMs - offset, offset);
-            pending.Add(turn, 100, new ScheduleId(0, (ulong)offset), DayMs, isBlocked: false);
+            pending.Add(turn, 100, new ScheduleId(0, (uint)offset), DayMs, isBlocked: false);
             queue.Store(turn, 100);
         }
 
         Assert.Empty(queue.BeginLoad(Today));
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Schedules, 0, 84);
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Schedules, 0, 54);
         Assert.Equal(Today + DayMs - (Schedules - 1), queue.NextAtMs);
     }
 }
