@@ -15,7 +15,8 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         CancellationToken cancellation
     )
     {
-        await using LogicalReplicationConnection replication = await database.OpenReplicationAsync(cancellation);
+        // The server may have only one sender to spare. A check for a reset uses this one up, but then no slot has to be created.
+        await using LogicalReplicationConnection replication = await SlotReceiver.ConnectAsync(database, cancellation);
         Slot slot = new(database, settings, context);
         // The slot comes first: an earlier instance stores an offset before it confirms it.
         await slot.InspectAsync(replication, cancellation);
@@ -26,7 +27,7 @@ internal sealed record TaskStart(TaskParts Parts, Position Position, Position? C
         string? gap = stored is null
             ? null
             : await slot.FindGapAsync(replication, stored, cancellation)
-                ?? await new ResetCheck(database, settings, context, slot).FindGapAsync(stored, cancellation);
+                ?? await new ResetCheck(settings, context, slot).FindGapAsync(replication, stored, cancellation);
         if (gap is not null)
             slot.AcceptOrRefuse(gap, stored!);
         Position? committed = gap is null ? stored : null;

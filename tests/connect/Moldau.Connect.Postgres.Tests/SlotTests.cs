@@ -361,7 +361,7 @@ public sealed class SlotTests(Servers servers)
         params string[] config
     )
     {
-        await using PostgresServer server = await Servers.StartOwnAsync();
+        await using PostgresServer server = await Servers.StartOwnAsync("max_wal_senders = 1");
         await using Capture capture = await CreateAsync(server, "shop", Items + "; INSERT INTO items VALUES (1)", config);
         await capture.StartAsync();
         await capture.DrainAsync();

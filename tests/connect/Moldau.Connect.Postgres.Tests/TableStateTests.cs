@@ -324,17 +324,22 @@ public sealed class TableStateTests(Servers servers)
         Assert.Equal("c9 c3", await capture.DrainBriefAsync());
     }
 
-    [Fact]
-    public async Task Of_a_table_that_gains_a_partition_only_that_is_read()
+    [Theory]
+    [InlineData("CREATE TABLE loaded (id int PRIMARY KEY, body text); INSERT INTO loaded VALUES (21)|")]
+    [InlineData("CREATE TABLE loaded (id int PRIMARY KEY, body text); INSERT INTO loaded VALUES (21);")]
+    [InlineData(
+        "CREATE TABLE loaded (id int PRIMARY KEY, body text) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF loaded DEFAULT; INSERT INTO loaded VALUES (21);"
+    )]
+    [InlineData(
+        "CREATE TABLE loaded PARTITION OF parts FOR VALUES FROM (20) TO (30); ALTER TABLE parts DETACH PARTITION loaded; INSERT INTO loaded VALUES (21);"
+    )]
+    public async Task Of_a_table_that_gains_a_partition_only_that_is_read(string loading)
     {
         await using Capture capture = await servers.NewAsync(Parts, "table.include.list=public.parts", Filtered);
         await capture.StartAsync();
         await capture.SettleAsync();
 
-        await capture.SqlAsync(
-            "CREATE TABLE loaded (id int PRIMARY KEY, body text); INSERT INTO loaded VALUES (21)",
-            "ALTER TABLE parts ATTACH PARTITION loaded FOR VALUES FROM (20) TO (30)"
-        );
+        await capture.SqlAsync($"{loading} ALTER TABLE parts ATTACH PARTITION loaded FOR VALUES FROM (20) TO (30)".Split('|'));
 
         Assert.Equal("r21", await capture.SettleBriefAsync());
         Assert.Equal(["public.parts Streaming"], capture.States);

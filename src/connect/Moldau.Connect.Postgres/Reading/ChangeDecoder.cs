@@ -5,7 +5,7 @@ namespace Moldau.Connect.Postgres;
 /// The stream starts at a transaction's beginning. Within one transaction, events are ordered by their LSN and their number among the rows
 /// that share it. Only the last record of an event has a position, so a delete is never done without its tombstone.
 /// </remarks>
-/// <param name="walEnd">The end of the WAL when the stream was opened.</param>
+/// <param name="walEnd">An LSN before which everything that was sent earlier has committed.</param>
 internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position from, long walEnd)
 {
     private readonly Settings settings = parts.Settings;

@@ -14,12 +14,12 @@ internal sealed class ChangeStream : IAsyncDisposable
     // A second connection to a standby, whose timeline can change while the stream goes on.
     private LogicalReplicationConnection? witness;
 
-    private ChangeStream(LogicalReplicationConnection connection, TaskParts parts, Slot slot, Position from)
+    private ChangeStream(LogicalReplicationConnection connection, TaskParts parts, WalIdentity wal, long walEnd, Position from)
     {
         receiver = new(connection, parts.Settings, from.Start);
         batch = parts.Batch;
-        Wal = slot.Position.Wal!;
-        decoder = new(parts, Wal, from, slot.WalEnd);
+        Wal = wal;
+        decoder = new(parts, wal, from, walEnd);
     }
 
     public Position Position => decoder.Position;
@@ -45,7 +45,9 @@ internal sealed class ChangeStream : IAsyncDisposable
                 throw new RetriableException($"The stream cannot continue: {gap}.");
             parts.Context.Logger.Streaming(parts.Settings.Slot.Name, Database.LsnText(from.Start));
             LogicalReplicationConnection? witness = isStandby ? await database.OpenReplicationAsync(cancellation) : null;
-            return new(connection, parts, slot, from) { witness = witness };
+            // A standby may still be replaying what the connector has read before.
+            long walEnd = isStandby ? long.MaxValue : slot.WalEnd;
+            return new(connection, parts, slot.Position.Wal!, walEnd, from) { witness = witness };
         }
         catch
         {

@@ -18,6 +18,7 @@ internal sealed class Publication
     // The OID of the row that lists a table or schema. Listing it again, or changing its row filter or column list, makes another row.
     private readonly Dictionary<long, (string Row, long Xid)> tables = [];
     private readonly Dictionary<long, string> schemas = [];
+    private readonly HashSet<long> filtered = [];
 
     private Publication(string?[] row)
     {
@@ -59,9 +60,13 @@ internal sealed class Publication
         if (await database.QueryAsync(query, cancellation) is not [var found])
             return null;
         Publication publication = new(found);
-        query = $"SELECT prrelid, oid, xmin FROM pg_publication_rel WHERE prpubid = {found[0]}";
+        query = $"SELECT prrelid, oid, xmin, to_jsonb(r) ->> 'prqual' IS NOT NULL FROM pg_publication_rel r WHERE prpubid = {found[0]}";
         foreach (string?[] row in await database.QueryAsync(query, cancellation))
+        {
             publication.tables[Database.Number(row[0])] = (row[1]!, Database.Number(row[2]));
+            if (row[3] == "t")
+                publication.filtered.Add(Database.Number(row[0]));
+        }
         if (database.MajorVersion < 15)
             return publication;
         query = $"SELECT pnnspid, oid FROM pg_publication_namespace WHERE pnpubid = {found[0]}";
@@ -81,6 +86,8 @@ internal sealed class Publication
 
     /// <summary>Returns whether a table is published as one of all tables, or of its schema. No row filter or column list applies then.</summary>
     public bool CoversWhole(Table table) => IsForAll || schemas.ContainsKey(table.SchemaOid);
+
+    public bool MayFilterRowsOf(Table store) => store.Lineage.Any(level => filtered.Contains(level.Oid));
 
     public bool Covers(Table table) => table.Lineage.Any(IsMember);
 

@@ -1,3 +1,5 @@
+using Npgsql.Replication;
+
 namespace Moldau.Connect.Postgres;
 
 /// <summary>Checks that the WAL before a stored position is the one that the connector has read.</summary>
@@ -5,12 +7,13 @@ namespace Moldau.Connect.Postgres;
 /// A server that is reset to a copy of its files keeps its system id and timeline, and soon writes other changes at the same LSNs. Its slot
 /// has gone back too, so the slot can show those changes. After a crash it shows the ones that have been read.
 /// </remarks>
-internal sealed class ResetCheck(Database database, Settings settings, ISourceTaskContext context, Slot slot)
+internal sealed class ResetCheck(Settings settings, ISourceTaskContext context, Slot slot)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Returns why the stream cannot continue at a position that the slot has not passed, or null if it can.</summary>
-    public async Task<string?> FindGapAsync(Position stored, CancellationToken cancellation)
+    /// <param name="replication">A connection, which is closed if the slot has to be read.</param>
+    public async Task<string?> FindGapAsync(LogicalReplicationConnection replication, Position stored, CancellationToken cancellation)
     {
         long confirmed = slot.Position.Start;
         if (stored.LastCommit is not { } last || confirmed >= stored.Start)
@@ -18,7 +21,7 @@ internal sealed class ResetCheck(Database database, Settings settings, ISourceTa
         LastCommit? expected = last.TimeUs != 0 && last.Lsn >= confirmed ? last : null;
         string offset = Database.LsnText(stored.Start);
         context.ReportWait($"PostgreSQL decodes the WAL of the slot {settings.Slot.Name} up to the offset at {offset}.");
-        LastCommit? found = await ReadLastCommitAsync(Math.Max(last.Lsn, confirmed), stored.Start, cancellation);
+        LastCommit? found = await ReadLastCommitAsync(replication, Math.Max(last.Lsn, confirmed), stored.Start, cancellation);
         await slot.AwaitReleaseAsync(cancellation);
         context.ReportWait(null);
         return found == expected
@@ -28,9 +31,14 @@ internal sealed class ResetCheck(Database database, Settings settings, ISourceTa
     }
 
     // The first message of a transaction has a lower LSN than its commit, so it has been read before the end is reached.
-    private async Task<LastCommit?> ReadLastCommitAsync(long start, long end, CancellationToken cancellation)
+    private async Task<LastCommit?> ReadLastCommitAsync(
+        LogicalReplicationConnection replication,
+        long start,
+        long end,
+        CancellationToken cancellation
+    )
     {
-        await using SlotReceiver receiver = new(await SlotReceiver.ConnectAsync(database, cancellation), settings, start);
+        await using SlotReceiver receiver = new(replication, settings, start);
         LastCommit? last = null;
         while (receiver.ReceivedLsn < end)
         {

@@ -85,6 +85,8 @@ internal sealed class Slot(Database database, Settings settings, IConnectorConte
         string reach = Database.LsnText(position.Reach);
         if (position.Wal is { } known && known.SystemId != wal!.SystemId)
             return $"the offset belongs to the PostgreSQL system {known.SystemId}, but this address has {wal.SystemId}";
+        if (position.Reach > WalEnd && confirmed is not null && position.Wal == wal && await database.IsStandbyAsync(cancellation))
+            throw new RetriableException($"The offset is at {reach}, and the standby has replayed only up to {Database.LsnText(WalEnd)}.");
         if (position.Reach > WalEnd)
             return $"the offset is at {reach}, but the WAL ends at {Database.LsnText(WalEnd)}, so the database was restored or replaced";
         if (

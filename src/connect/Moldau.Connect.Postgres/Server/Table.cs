@@ -41,7 +41,9 @@ internal sealed class Table
           (SELECT xmin FROM pg_depend
             WHERE classid = 'pg_class'::regclass AND objid = c.oid AND refclassid = 'pg_namespace'::regclass LIMIT 1),
           h.inhparent, h.xmin, c.relispartition, row_security_active(c.oid), has_any_column_privilege(c.oid, 'SELECT'),
-          c.reltoastrelid
+          c.reltoastrelid,
+          EXISTS (SELECT FROM pg_attribute a JOIN pg_attribute s ON s.attrelid = a.attrelid AND s.attnum = -1
+            WHERE c.relispartition AND a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.xmin = s.xmin AND a.cmin = s.cmin)
         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
           LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
             AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident)
@@ -86,6 +88,7 @@ internal sealed class Table
         HasRowSecurity = row[19] == "t";
         MaySelect = row[20] == "t";
         Toast = Database.Number(row[21]);
+        WasCreatedAsPartition = row[22] == "t";
     }
 
     public long Oid { get; }
@@ -131,6 +134,10 @@ internal sealed class Table
 
     /// <summary>Gets the transaction that has made the table a partition of <see cref="Parent"/>.</summary>
     public long AttachedXid { get; }
+
+    /// <summary>Gets whether the table is certain to have been a partition from its first statement on.</summary>
+    /// <remarks><c>ATTACH PARTITION</c> writes the rows of all its columns in the catalog again.</remarks>
+    public bool WasCreatedAsPartition { get; }
 
     /// <summary>Gets whether row-level security applies to the connector's role.</summary>
     public bool HasRowSecurity { get; }

@@ -33,6 +33,9 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
 
     private bool IsTruncationSent => survey.SendsTruncationOf(store);
 
+    // A split shows only at a change that is sent.
+    private bool IsRefillWhole => was.Refill is { IsSplit: false } && survey.Publication?.MayFilterRowsOf(store) == false;
+
     // PostgreSQL refuses SET UNLOGGED for a table that a publication lists by name.
     private bool WasListed => survey.Publication?.ListedBy(store) is { } xid && was.Surveyed!.Sees((uint)xid);
 
@@ -77,8 +80,8 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
 
     private Risks Remaining(Risks risks, RewriteProbe probe, RowSample sample)
     {
-        // A truncation rebuilds the indexes, after which the stream describes the table again.
-        if (sample.IsWitnessIndexed && was.Refill is { IsSplit: false })
+        // A truncation rebuilds the indexes, after which the stream of version 14 or later describes the table again.
+        if (sample.IsWitnessIndexed && IsRefillWhole && survey.MajorVersion >= 14)
             risks &= ~Risks.TruncatedInPlace;
         bool mayBeSkippedTruncation = !IsTruncationSent && settings.Skips(Operations.Truncate);
         bool isEmptyFileRight = mayBeSkippedTruncation || WasEmptyAtFile(probe, sample);
@@ -99,7 +102,7 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
         if (was.Refill is not { } first)
             return true;
         bool isFileOfEmptying = probe.FileXid == was.TruncatedXid || probe.FileXid == store.CreatedXid;
-        return (isFileOfEmptying && first.IsAfter(probe.FileXid)) || (sample.HasWitness && !first.IsSplit);
+        return (isFileOfEmptying && first.IsAfter(probe.FileXid)) || (sample.HasWitness && IsRefillWhole);
     }
 
     private void Record(Risks risks)

@@ -178,11 +178,11 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
     {
         if (!settings.IsStreaming || IsOtherPublication || !IsNew(store) || before?.Oid != survey.Publication?.Oid)
             return false;
-        bool wasBornAttached = store.Lineage.SkipLast(1).All(level => !IsNew(level) || level.AttachedXid == level.CreatedXid);
+        Table[] attached = [.. store.Lineage.SkipLast(1).Where(level => survey.IsSince(level.AttachedXid, checkedXid))];
         if (survey.Publication is { IsForAll: true })
-            return store == table || wasBornAttached;
+            return store == table || attached.All(static level => level.AttachedXid == level.CreatedXid);
         // A partition is published at once if it is created under a table that is.
-        return wasBornAttached
+        return attached.All(static level => level.WasCreatedAsPartition)
             && store.Lineage.Skip(1).Any(parent => survey.Publication?.ListedBy(parent) is { } xid && !survey.IsSince(xid, checkedXid));
     }
 }
