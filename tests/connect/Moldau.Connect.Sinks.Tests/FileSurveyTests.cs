@@ -6,6 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 using Moldau.Client.Producing;
 using Moldau.ObjectStores;
 using Moldau.Processes;
+using Moldau.Protocol;
 using Moldau.Runtime;
 using Moldau.Testing;
 
@@ -52,6 +53,7 @@ public sealed class FileSurveyTests : IDisposable
     [InlineData("format.class=ByteArrayFormat", "format.bytearray.separator=--", "format.bytearray.extension=.json")]
     [InlineData("format.class=ByteArrayFormat", "partitioner.class=HourlyPartitioner", "timestamp.extractor=Record")]
     [InlineData("format.class=AvroFormat", "behavior.on.null.values=write", "store.kafka.keys=true")]
+    [InlineData("format.class=AvroFormat", "behavior.on.null.values=write", "store.kafka.keys=true", "partitioner.class=HourlyPartitioner")]
     public async Task A_rewind_by_one_record_waits_also_if_offsets_are_unused_and_records_have_their_separator(params string[] settings)
     {
         bool isText = settings[0] == "format.class=StringFormat";
@@ -87,10 +89,52 @@ public sealed class FileSurveyTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_rewind_into_files_in_more_folders_than_the_listing_keeps_waits()
+    {
+        SinkRecord[] records = [.. Enumerable.Range(0, 1800).Select(static id => OrderAt(id, id, $"item{id % 300}"))];
+        await using SinkTaskDriver sink = await Sink(bucket, ByItem, "partition.field.name=item", "flush.size=900").Started();
+        records.ToList().ForEach(sink.History.Add);
+        await sink.PutAsync(records[..900]);
+
+        sink.Commits[Orders] = new(899, Note: null);
+        await sink.StartAsync();
+        RetriableException wait = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync(records[899..]));
+
+        Assert.Contains("Offset 899 follows from the number of records", wait.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Older_files_with_records_that_the_sink_now_leaves_out_do_not_stop_it()
+    {
+        SinkRecord[] records = [.. OrdersFrom(0, 40).Select(static record => record with { TimestampMs = record.Offset * 360_000 })];
+        await using SinkTaskDriver sink = await Sink(
+                bucket,
+                "partitioner.class=HourlyPartitioner",
+                "timestamp.extractor=Record",
+                "rotate.interval.ms=3600000",
+                "flush.size=1000"
+            )
+            .Started();
+        records.Where(static record => record.Offset is not (3 or 12)).ToList().ForEach(sink.History.Add);
+        await sink.PutAsync(records[..26]);
+        await sink.StartAsync();
+
+        sink.Commits[Orders] = new(20, Note: null);
+        await sink.PutAsync(records[20..]);
+
+        Assert.Equal(30, sink.Offsets[Orders]);
+    }
+
     [Theory]
-    [InlineData("delete", true)]
-    [InlineData("compact", false)]
-    public async Task A_worker_finds_the_end_of_a_file_of_bytes_in_the_topic_unless_that_is_compacted(string policy, bool isFound)
+    [InlineData("delete", 0, true)]
+    [InlineData("delete", 1, false)]
+    [InlineData("compact", 0, false)]
+    public async Task A_worker_finds_the_end_of_a_file_of_bytes_in_the_topic_if_that_still_has_its_records(
+        string policy,
+        int start,
+        bool isFound
+    )
     {
         await using TestKafka kafka = await TestKafka.StartAsync();
         await using TestConnect worker = await kafka.StartConnectAsync(new ConnectPlugins().AddSinks(bucket));
@@ -102,6 +146,8 @@ public sealed class FileSurveyTests : IDisposable
             await transaction.EnqueueAsync(new("orders", "key"u8.ToArray(), Encoding.UTF8.GetBytes(value)));
             await transaction.CommitAsync();
         }
+        if (start > 0)
+            await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Orders] = start });
         await File.WriteAllTextAsync(NewFile(0, ".bin"), "a\na\nb\nc\n\n");
         await kafka.Client.Admin.Groups.AlterOffsetsAsync("connect-archive", [new(Orders, 4)]);
 

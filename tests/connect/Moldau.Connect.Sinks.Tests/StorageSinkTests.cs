@@ -397,6 +397,8 @@ public sealed class StorageSinkTests : IDisposable
     [InlineData("com.amazonaws.auth.EC2ContainerCredentialsProviderWrapper", true)]
     [InlineData("com.amazonaws.auth.profile.ProfileCredentialsProvider", true)]
     [InlineData("software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider", true)]
+    [InlineData("com.amazonaws.auth.InstanceProfileCredentialsProvider", true)]
+    [InlineData("com.amazonaws.auth.ContainerCredentialsProvider", true)]
     [InlineData("com.example.VaultProvider", false)]
     public async Task The_standard_providers_of_credentials_are_accepted(string provider, bool isAccepted)
     {

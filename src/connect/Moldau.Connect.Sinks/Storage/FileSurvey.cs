@@ -7,12 +7,21 @@ namespace Moldau.Connect.Sinks.Storage;
 
 /// <summary>Represents how far the files of a partition reach.</summary>
 /// <param name="Offset">The highest offset that they are known to have, or -1.</param>
-/// <param name="LastKey">The file with the highest offset in its name.</param>
+/// <param name="LastKey">The file that has it, or the one with the highest offset in its name.</param>
 /// <param name="Denial">Why the store has not shown the files, or null.</param>
 internal sealed record FileReach(long Offset, string? LastKey, string? Denial = null)
 {
-    /// <summary>Gets whether the offset follows from the number of records in the files, and is not written there.</summary>
+    /// <summary>Gets whether the files may reach further, because they have no label.</summary>
+    public bool IsOpen { get; init; }
+
+    /// <summary>Gets whether the offset was found by counting the records of the topic.</summary>
     public bool IsCounted { get; init; }
+
+    /// <summary>Gets the file of values with the highest offset, if the files have no label.</summary>
+    public ListedFile? LastValues { get; init; }
+
+    /// <summary>Returns whether it is not known yet whether the files have a record.</summary>
+    public bool LeavesOpen(SinkRecord record) => IsOpen && record.Offset > Offset;
 }
 
 /// <summary>
@@ -21,7 +30,7 @@ internal sealed record FileReach(long Offset, string? LastKey, string? Denial = 
 /// </summary>
 /// <param name="newSettings">Returns settings with buffers of their own.</param>
 internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSettings, FileNames names, ISinkTaskContext context)
-    : IDisposable
+    : IAsyncDisposable
 {
     private const int NewestFilesMax = 200;
 
@@ -33,25 +42,27 @@ internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSe
     private CancellationTokenSource forgetting = new();
 
     /// <summary>Forgets the listings, which do not cover what other tasks have written since.</summary>
-    public void Forget()
+    public async ValueTask ForgetAsync()
     {
-        Dispose();
+        await DisposeAsync();
         forgetting = new();
     }
 
     /// <summary>Returns the reach of a record's partition, in the folder of the topic that the record has after its transformations.</summary>
+    /// <param name="place">Where the first part of the record goes.</param>
     /// <exception cref="PostponedException">The answer takes longer. A later call gets it.</exception>
-    public async Task<FileReach> ReachOfAsync(SinkRecord record, CancellationToken cancellation)
+    public async Task<FileReach> ReachOfAsync(SinkRecord record, FilePlace place, CancellationToken cancellation)
     {
         string folder = FileNames.FolderOf(record.Topic);
-        if (!reaches.TryGetValue((folder, record.Origin), out Task<FileReach>? reach))
-        {
-            reach = FindAsync(record.Topic, record.Origin, forgetting.Token);
-            reaches[(folder, record.Origin)] = reach;
-        }
+        (string, TopicPartition) key = (folder, record.Origin);
         try
         {
-            return await reach.WaitAsync(Patience, context.Time, cancellation);
+            if (!reaches.ContainsKey(key))
+                reaches[key] = FindAsync(folder, record.Origin, forgetting.Token);
+            FileReach reach = await reaches[key].WaitAsync(Patience, context.Time, cancellation);
+            if (reach.LeavesOpen(record))
+                reaches[key] = ExtendAsync(reach, record, place, forgetting.Token);
+            return await reaches[key].WaitAsync(Patience, context.Time, cancellation);
         }
         catch (TimeoutException)
         {
@@ -62,31 +73,31 @@ internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSe
         }
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
         forgetting.Cancel();
+        Task ended = Task.WhenAll(reaches.Values);
+        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         forgetting.Dispose();
         listings.Clear();
         reaches.Clear();
     }
 
-    private async Task<FileReach> FindAsync(string topic, TopicPartition partition, CancellationToken cancellation)
+    private async Task<FileReach> FindAsync(string folder, TopicPartition partition, CancellationToken cancellation)
     {
-        string folder = FileNames.FolderOf(topic);
         if (!listings.TryGetValue((folder, partition.Topic), out Task<Dictionary<int, PriorityQueue<ListedFile, long>>>? listing))
         {
-            listing = Task.Run(() => ListAsync(folder, partition.Topic, cancellation), cancellation);
+            listing = Task.Run(() => ListNewestAsync(folder, partition.Topic, cancellation), cancellation);
             listings[(folder, partition.Topic)] = listing;
         }
         try
         {
             if (!(await listing).TryGetValue(partition.Partition, out PriorityQueue<ListedFile, long>? files))
                 return new(-1, LastKey: null);
-            ListedFile[] newest =
-            [
-                .. files.UnorderedItems.Select(static each => each.Element).OrderByDescending(static file => file.Offset),
-            ];
-            return await ReachOfAsync(partition, topic, newest, cancellation);
+            return await ReachOfAsync(
+                [.. files.UnorderedItems.Select(static each => each.Element).OrderByDescending(static file => file.Offset)],
+                cancellation
+            );
         }
         catch (ObjectStoreException failure) when (failure.Failure == ObjectStoreFailure.Denied)
         {
@@ -94,36 +105,8 @@ internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSe
         }
     }
 
-    // Returns the newest files of each partition, by its number.
-    private async Task<Dictionary<int, PriorityQueue<ListedFile, long>>> ListAsync(
-        string folder,
-        string topic,
-        CancellationToken cancellation
-    )
-    {
-        Regex pattern = names.PatternOf(topic);
-        Dictionary<int, PriorityQueue<ListedFile, long>> partitions = [];
-        await foreach (ObjectInfo file in store.ListAsync(folder, cancellation))
-        {
-            Match name = pattern.Match(file.Key);
-            if (!name.Success)
-                continue;
-            int partition = int.Parse(name.Groups["partition"].ValueSpan, CultureInfo.InvariantCulture);
-            long offset = long.Parse(name.Groups["offset"].ValueSpan, CultureInfo.InvariantCulture);
-            if (!partitions.TryGetValue(partition, out PriorityQueue<ListedFile, long>? files))
-            {
-                files = new();
-                partitions[partition] = files;
-            }
-            files.Enqueue(new(file, offset), offset);
-            if (files.Count > NewestFilesMax)
-                files.Dequeue();
-        }
-        return partitions;
-    }
-
     // A name in S3 has only the first offset. The label has the last offset of the files that were written together.
-    private async Task<FileReach> ReachOfAsync(TopicPartition origin, string topic, ListedFile[] newest, CancellationToken cancellation)
+    private async Task<FileReach> ReachOfAsync(ListedFile[] newest, CancellationToken cancellation)
     {
         ListedFile last = newest[0];
         if (settings.NamesLastOffset)
@@ -131,7 +114,69 @@ internal sealed class FileSurvey(IObjectStore store, Func<StorageSettings> newSe
         string? label = store is ILabelingStore labels ? await labels.ReadLabelAsync(last.Info.Key, cancellation) : null;
         if (long.TryParse(label, CultureInfo.InvariantCulture, out long labeled))
             return new(Math.Max(last.Offset, labeled), last.Info.Key);
-        long counted = await new UnlabeledFiles(store, newSettings(), context).FindReachAsync(origin, topic, newest, cancellation);
-        return new(Math.Max(last.Offset, counted), last.Info.Key) { IsCounted = counted > last.Offset };
+        ListedFile[] values = [.. newest.Where(static file => FileNames.PartOf(file.Info.Key) == FilePart.Values)];
+        long least = await new UnlabeledFiles(store, settings, context).FindLeastReachAsync(values, cancellation);
+        return new(Math.Max(last.Offset, least), last.Info.Key) { IsOpen = true, LastValues = values.FirstOrDefault() };
+    }
+
+    // A record after the first offset of all files can only be in the last file of its folder. If it is not, no later record is in any.
+    private async Task<FileReach> ExtendAsync(FileReach reach, SinkRecord record, FilePlace place, CancellationToken cancellation)
+    {
+        string stem = names.StemOf(record.Origin, place);
+        bool isInLastValues =
+            place.Part == FilePart.Values
+            && (settings.Partitioner.FollowsClock || reach.LastValues?.Info.Key.StartsWith(stem, StringComparison.Ordinal) == true);
+        ListedFile? file = isInLastValues ? reach.LastValues : await FindLastAsync(stem, record.Origin, place.Part, cancellation);
+        UnlabeledFiles unlabeled = new(store, newSettings(), context);
+        long end = file is null ? -1 : await unlabeled.FindEndAsync(file, record.Origin, place, cancellation);
+        return end < record.Offset
+            ? reach with
+            {
+                IsOpen = false,
+            }
+            : reach with
+            {
+                Offset = end,
+                LastKey = file!.Info.Key,
+                IsCounted = true,
+            };
+    }
+
+    private async Task<ListedFile?> FindLastAsync(string stem, TopicPartition origin, FilePart part, CancellationToken cancellation) =>
+        await ListAsync(stem[..(stem.LastIndexOf('/') + 1)], origin.Topic, cancellation)
+            .Select(static each => each.File)
+            .Where(file => file.Info.Key.StartsWith(stem, StringComparison.Ordinal) && FileNames.PartOf(file.Info.Key) == part)
+            .MaxByAsync(static file => file.Offset, cancellationToken: cancellation);
+
+    // Returns the newest files of each partition, by its number.
+    private async Task<Dictionary<int, PriorityQueue<ListedFile, long>>> ListNewestAsync(
+        string folder,
+        string topic,
+        CancellationToken cancellation
+    )
+    {
+        Dictionary<int, PriorityQueue<ListedFile, long>> partitions = [];
+        await foreach ((int partition, ListedFile file) in ListAsync(folder, topic, cancellation))
+        {
+            if (!partitions.TryGetValue(partition, out PriorityQueue<ListedFile, long>? files))
+            {
+                files = new();
+                partitions[partition] = files;
+            }
+            files.Enqueue(file, file.Offset);
+            if (files.Count > NewestFilesMax)
+                files.Dequeue();
+        }
+        return partitions;
+    }
+
+    private IAsyncEnumerable<(int Partition, ListedFile File)> ListAsync(string folder, string topic, CancellationToken cancellation)
+    {
+        Regex pattern = names.PatternOf(topic);
+        return from file in store.ListAsync(folder, cancellation)
+            let name = pattern.Match(file.Key)
+            where name.Success
+            let offset = long.Parse(name.Groups["offset"].ValueSpan, CultureInfo.InvariantCulture)
+            select (int.Parse(name.Groups["partition"].ValueSpan, CultureInfo.InvariantCulture), new ListedFile(file, offset));
     }
 }

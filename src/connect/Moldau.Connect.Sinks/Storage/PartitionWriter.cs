@@ -34,7 +34,6 @@ internal sealed class PartitionWriter(
             unknown[partition] = [];
         else if (commit!.Offset < cut.End)
             unfinished[partition] = cut;
-        survey.Forget();
     }
 
     public void Close(TopicPartition partition)
@@ -49,10 +48,12 @@ internal sealed class PartitionWriter(
 
     /// <summary>Finds out what the store has of a record's partition, if no commit tells that. Call it before the record begins a file.</summary>
     /// <exception cref="PostponedException">The store has not answered yet.</exception>
-    public async ValueTask SurveyAsync(SinkRecord record, CancellationToken cancellation)
+    public async ValueTask SurveyAsync(SinkRecord record, FilePlace place, CancellationToken cancellation)
     {
-        if (unknown.TryGetValue(record.Origin, out Dictionary<string, FileReach>? reaches) && !reaches.ContainsKey(record.Topic))
-            reaches[record.Topic] = await survey.ReachOfAsync(record, cancellation);
+        if (!unknown.TryGetValue(record.Origin, out Dictionary<string, FileReach>? reaches))
+            return;
+        if (!reaches.TryGetValue(record.Topic, out FileReach? reach) || reach.LeavesOpen(record))
+            reaches[record.Topic] = await survey.ReachOfAsync(record, place, cancellation);
     }
 
     /// <summary>
@@ -124,8 +125,9 @@ internal sealed class PartitionWriter(
             if (await stored.HasAsync(file.Key, hash.GetCurrentHashAsUInt128(), cancellation))
                 continue;
             string doubt = last.IsCounted
-                ? $". Offset {last.Offset} follows from the number of records in that file. If nobody has reset the offsets, and the sink "
-                    + "leaves out more records than the file's writer did, move that file away until the sink has written one"
+                ? $". Offset {last.Offset} follows from the number of records in that file. If nobody has reset the offsets, a new filter "
+                    + "or compaction has removed some of them: let the sink write one file without that filter, allow its consumer "
+                    + "DescribeConfigs on the topic, or move the file away until the sink has written one"
                 : "";
             throw new RetriableException(
                 $"the files of {partition} in {store.Address} already reach offset {last.Offset}, in {last.LastKey}, but the records from "

@@ -46,7 +46,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
     {
         foreach (TopicPartition partition in partitions)
             writer.Open(partition);
-        return default;
+        return survey!.ForgetAsync();
     }
 
     public override ValueTask PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellation) =>
@@ -75,12 +75,12 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
         return default;
     }
 
-    public override ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        survey?.Dispose();
+        await (survey?.DisposeAsync() ?? default);
         files?.Dispose();
         store?.Dispose();
-        return base.DisposeAsync();
+        await base.DisposeAsync();
     }
 
     // Runs work that may begin uploads, and waits for them also if it fails.
@@ -181,7 +181,7 @@ internal sealed class StorageSinkTask(StorageSinkConnector connector) : SinkTask
     private async ValueTask<string> PrepareFileAsync(SinkRecord record, FilePlace place, CancellationToken cancellation)
     {
         string stem = names.StemOf(record.Origin, place);
-        await writer.SurveyAsync(record, cancellation);
+        await writer.SurveyAsync(record, place, cancellation);
         return stem;
     }
 
