@@ -109,6 +109,25 @@ public sealed class ScheduleTests
         );
     }
 
+    [Fact]
+    public async Task The_status_counts_the_schedules_and_too_many_fail_the_task()
+    {
+        await using Scene scene = await Scene.WithoutWorkerAsync();
+        scene.Plugins.AddScheduler();
+        await scene.Kafka.CreateTopicAsync("schedules", 1, Scene.Pairs("retention.ms=3600000"));
+        await scene.AddWorkerAsync();
+        await scene.RunAsync("s", [.. Scheduler, "schedules.pending.max=2"]);
+
+        await ScheduleAsync(scene, "soon", TimeSpan.FromMinutes(30));
+        await ScheduleAsync(scene, "late", TimeSpan.FromDays(1));
+        await scene.Kafka.ProduceAsync("schedules", null, "no headers");
+
+        string[] gauges = ["\"pending_schedules\":2", "\"endangered_schedules\":1", "\"dead_schedules\":1", "\"overdue_seconds\":0"];
+        await Scene.UntilAsync(async () => gauges.All((await scene.SendAsync("GET", "/connectors/s/status")).Text.Contains));
+        await ScheduleAsync(scene, "third", TimeSpan.FromMinutes(30));
+        Assert.Contains("more than 2 schedules are pending", await scene.TraceAsync("s", "FAILED"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("schedules.targets=out,schedules", "must not write to its topic of schedules")]
     [InlineData("schedules.dead.letter.topic=schedules", "is the topic of schedules or a target")]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Moldau.Client;
@@ -43,11 +44,14 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
                 "type=mail"
             )
         ).Succeeded();
+        var produced = Stopwatch.StartNew();
         await FailAsync(3);
+        await Task.Delay(TimeSpan.FromSeconds(Math.Max(0, 2 - produced.Elapsed.TotalSeconds)), Cancellation);
 
         JsonElement partition = (await cli.JsonAsync("group", "describe", jobs)).GetProperty("partitions")[2];
         Assert.Equal((0, 1), (partition.GetProperty("start").GetInt64(), partition.GetProperty("waiting").GetInt64()));
-        Assert.InRange(partition.GetProperty("lagSeconds").GetInt64(), 0, 600);
+        Assert.InRange(partition.GetProperty("lagSeconds").GetInt64(), 1, 600);
+        Assert.Contains("34560000000", (await RunAsync($"topic describe {dead} --json")).Output, StringComparison.Ordinal);
         await RunAsync($"consume {dead} --from beginning --max 2");
         JsonElement kind = Assert.Single((await cli.JsonAsync("dlq", "list", dead)).EnumerateArray());
         Assert.Equal((jobs, 2, "order # is unknown"), (Text(kind, "origin"), kind.GetProperty("open").GetInt32(), Text(kind, "cause")));
@@ -84,6 +88,7 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
         string[] slowly = ["dlq", "redrive", dead, "--origin", jobs, "--rate", "50"];
 
         Assert.Equal(130, (await cli.InterruptAsync("To ", slowly)).ExitCode);
+        await KillAfterFirstRecordsAsync(slowly);
         Finished[] both = await Task.WhenAll(cli.RunAsync(slowly), cli.RunAsync(slowly));
         await RunAsync($"dlq redrive {dead} --origin {jobs}");
 
@@ -94,6 +99,55 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
             Enumerable.Range(0, 300).Select(static number => $"{number}"),
             (await ReadJobsAsync()).Select(static each => Text(each, "value"))
         );
+    }
+
+    [Fact]
+    public async Task A_rate_spreads_the_records()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1");
+        await WriteLettersAsync([.. Enumerable.Range(0, 21).Select(number => Letter($"{number}", "__dlq", jobs))]);
+        var watch = Stopwatch.StartNew();
+
+        await RunAsync($"dlq redrive {dead} --origin {jobs} --rate 10");
+
+        Assert.InRange(watch.Elapsed.TotalSeconds, 1.9, double.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_dead_schedule_returns_unless_a_later_record_has_its_id()
+    {
+        await RunAsync($"topic create {jobs} --partitions 1");
+        (
+            await cli.RunWithInputAsync(
+                "a:stale\nb:open\na:new\n",
+                "produce",
+                "out",
+                "--schedules",
+                jobs,
+                "--key-separator",
+                ":",
+                "--key-as-id",
+                "--at",
+                "+1h"
+            )
+        ).Succeeded();
+        await WriteLettersAsync([Dead("stale", "a", 0), Dead("open", "b", 1)]);
+
+        Finished dry = await cli.RunAsync("dlq", "redrive", dead, "--dry-run");
+        Finished run = await cli.RunAsync("dlq", "redrive", dead, "--origin", jobs);
+
+        Assert.Equal((1, "would send back 1 dead letter"), (dry.ExitCode, dry.Lines.Single()));
+        Assert.Contains($"Record 2 of {jobs}-0 has replaced or cancelled", run.Errors, StringComparison.Ordinal);
+        Assert.Equal(["stale", "open", "new", "open"], (await ReadJobsAsync()).Select(static each => Text(each, "value")));
+
+        ProducerRecord Dead(string value, string id, int offset) =>
+            Letter(
+                value,
+                "__dlq",
+                jobs,
+                RecordHeader.FromText(Schedule.IdHeader, id),
+                RecordHeader.FromText("__dlq.errors.offset", $"{offset}")
+            );
     }
 
     [Fact]
@@ -212,6 +266,16 @@ public sealed class DeadLetterCommandTests(MoldauCli cli)
         foreach (ProducerRecord letter in letters)
             await producer.EnqueueAsync(letter, Cancellation);
         await producer.FlushAsync(Cancellation);
+    }
+
+    private async Task KillAfterFirstRecordsAsync(string[] redrive)
+    {
+        using Process process = Process.Start(
+            ChildProcess.Describe(MoldauProgram.BuiltExecutable(), [.. redrive, "--bootstrap", cli.Bootstrap])
+        )!;
+        await RunAsync($"consume {jobs} --from beginning --max 20");
+        process.Kill();
+        await process.WaitForExitAsync(Cancellation);
     }
 
     // Releases the job "later", and rejects the others.

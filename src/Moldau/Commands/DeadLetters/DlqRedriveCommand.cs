@@ -92,10 +92,12 @@ internal sealed class DlqRedriveCommand(Session session, SelectedLetters letters
     private async Task<long> PlanAsync()
     {
         RedriveReceipts receipts = await RedriveReceipts.ReadAsync(session, letters.Topic);
+        var obstacles = new RedriveObstacles(session, letters.Topic);
         long planned = 0;
         await foreach (DeadLetter letter in letters.ReadAsync().Where(letter => receipts.SentAtMs(letter.Record) is null))
         {
-            if (letter.Refusal is { } refusal)
+            // A real run asks the origins when it sends.
+            if ((DryRun.IsRequested(session) ? await obstacles.FindAsync(letter) : letter.Refusal) is { } refusal)
             {
                 Refuse(letter, refusal);
                 continue;

@@ -14,6 +14,9 @@ internal sealed class DeadLetterSetup(TopicAdmin topics, ConfigAdmin configs)
     /// <summary>The topic config that lets share groups write to the topic.</summary>
     public const string EnableKey = "errors.deadletterqueue.group.enable";
 
+    /// <summary>The <c>retention.ms</c> of a new topic: 400 days. With the usual week, a bug that is fixed later would lose its jobs.</summary>
+    private const string RetentionMs = "34560000000";
+
     /// <summary>Gets the configs of a group that <see cref="RunAsync"/> sets.</summary>
     public static IReadOnlyList<string> GroupKeys { get; } = [TopicKey, CopyKey];
 
@@ -43,8 +46,9 @@ internal sealed class DeadLetterSetup(TopicAdmin topics, ConfigAdmin configs)
     {
         if (await topics.DescribeAsync([topic], cancellation) is [{ Error: ErrorCode.UnknownTopicOrPartition }])
         {
-            var created = new NewTopic(topic) { Configs = new Dictionary<string, string> { [EnableKey] = "true" } };
-            TopicCreation result = (await topics.CreateAsync([created], validateOnly, cancellation))[0];
+            TopicCreation result = await CreateAsync(new() { [EnableKey] = "true", ["retention.ms"] = RetentionMs });
+            if (result.Error == ErrorCode.PolicyViolation)
+                result = await CreateAsync(new() { [EnableKey] = "true" });
             // Several workers start at the same time.
             if (result.Error != ErrorCode.TopicAlreadyExists)
                 result.ThrowIfFailed();
@@ -54,6 +58,9 @@ internal sealed class DeadLetterSetup(TopicAdmin topics, ConfigAdmin configs)
         var resource = new ConfigResource(ConfigResourceType.Topic, topic);
         if (await FindMissingAsync(resource, [(EnableKey, "true")], cancellation) is [_, ..] changes)
             await configs.AlterAsync(resource, changes, validateOnly, cancellation);
+
+        async Task<TopicCreation> CreateAsync(Dictionary<string, string> settings) =>
+            (await topics.CreateAsync([new NewTopic(topic) { Configs = settings }], validateOnly, cancellation))[0];
     }
 
     private async Task<ConfigChange[]> FindMissingAsync(

@@ -9,6 +9,17 @@ internal sealed class ScheduleSourceConnector : SourceConnector
 {
     public const string ClassName = "Moldau.Connect.ScheduleSourceConnector";
 
+    private static readonly string[] OwnConsumerKeys =
+    [
+        "auto.",
+        "enable.auto.",
+        "fetch.",
+        "group.",
+        "isolation.",
+        "max.partition.",
+        "max.poll.",
+    ];
+
     public override ConfigDef Config => ScheduleSettings.Keys;
 
     public override bool ProducesBytes => true;
@@ -21,7 +32,7 @@ internal sealed class ScheduleSourceConnector : SourceConnector
         ConnectConfig config,
         IConnectorContext context,
         CancellationToken cancellation
-    ) => new([.. ScheduleSettings.Of(config).FindProblems()]);
+    ) => new([.. ScheduleSettings.Of(config).FindProblems(), .. FindIneffective(config)]);
 
     public override IReadOnlyList<IReadOnlyDictionary<string, string>> TaskConfigs(ConnectConfig config, int tasksMax)
     {
@@ -43,4 +54,9 @@ internal sealed class ScheduleSourceConnector : SourceConnector
             ScheduleProgress.Parse(position.Offset!);
         return new(true);
     }
+
+    private static IEnumerable<ConfigProblem> FindIneffective(ConnectConfig config) =>
+        from key in config.Originals.Keys
+        where OwnConsumerKeys.Any(own => key.StartsWith($"consumer.override.{own}", StringComparison.Ordinal))
+        select new ConfigProblem(key, "this key has no effect, because the connector decides how it reads its schedules", IsWarning: true);
 }

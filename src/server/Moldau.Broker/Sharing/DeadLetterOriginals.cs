@@ -31,23 +31,18 @@ internal sealed class DeadLetterOriginals
     public static ReadRange RangeOf(IPartition partition, long first) => new(first, partition.LogEndOffset, ReadBytes);
 
     /// <summary>Copies the records between two offsets from a read, at least the first one. Blocks on the disk.</summary>
+    /// <exception cref="IOException">The records cannot be read now, but may be later.</exception>
     public static DeadLetterOriginals Copy(in PartitionRead read, long first, long last)
     {
         var originals = new DeadLetterOriginals(last, "deleted by retention or compaction");
-        try
-        {
-            if (read.Error == ErrorCode.OffsetOutOfRange && first < read.LogStart)
-                originals.Last = Math.Min(last, read.LogStart - 1);
-            else if (read.Error != ErrorCode.None)
-                originals.Absence = $"unreadable: {read.Error.KafkaName()}";
-            else if (read.Records.Length > 0)
-                originals.Add(read.Records.ToMemory(), first);
-        }
-        catch (IOException e)
-        {
-            originals.Absence = $"unreadable: {e.Message}";
-        }
-
+        if (read.Error == ErrorCode.OffsetOutOfRange && first < read.LogStart)
+            originals.Last = Math.Min(last, read.LogStart - 1);
+        else if (read.Error is ErrorCode.OffsetOutOfRange or ErrorCode.CorruptMessage)
+            originals.Absence = $"unreadable: {read.Error.KafkaName()}";
+        else if (read.Error != ErrorCode.None)
+            throw new IOException($"the record at offset {first} cannot be read for its copy: {read.Error.KafkaName()}");
+        else if (read.Records.Length > 0)
+            originals.Add(read.Records.ToMemory(), first);
         return originals;
     }
 

@@ -22,7 +22,7 @@ internal sealed class DeadLetterQueue(
     ILogger logger
 )
 {
-    /// <summary>How long the tier may take for records. After that their dead letters say that key and value were unreadable.</summary>
+    /// <summary>How long the tier may take for records. After that their copies fail, and are tried again.</summary>
     private static readonly TimeSpan TierTime = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryThreads threads = new(scheduler);

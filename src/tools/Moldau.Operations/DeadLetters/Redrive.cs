@@ -1,6 +1,5 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Operations.Formats;
@@ -29,13 +28,14 @@ internal sealed class Redrive : IAsyncDisposable
     private readonly string topic;
     private readonly RedriveReceipts receipts;
     private readonly Producer producer;
-    private readonly Dictionary<string, TopicMetadata> origins = new(StringComparer.Ordinal);
+    private readonly RedriveObstacles obstacles;
 
     private Redrive(IClusterAccess cluster, string topic)
     {
         this.cluster = cluster;
         this.topic = topic;
         receipts = new RedriveReceipts(topic);
+        obstacles = new RedriveObstacles(cluster, topic);
         producer = new Producer(
             cluster.Client,
             new ProducerOptions
@@ -87,7 +87,7 @@ internal sealed class Redrive : IAsyncDisposable
         await using Redrive redrive = await BeginAsync(cluster, record.Partition.Topic);
         if (redrive.receipts.SentAtMs(record) is { } sentAtMs)
             throw new UsageException($"This dead letter was sent back at {Numbers.Time(sentAtMs)}.");
-        if (await redrive.FindObstacleAsync(letter) is { } obstacle)
+        if (await redrive.obstacles.FindAsync(letter) is { } obstacle)
             throw new UsageException(obstacle);
         return await redrive.CommitAsync(redrive.RecordsOf([letter]));
     }
@@ -190,20 +190,10 @@ internal sealed class Redrive : IAsyncDisposable
     {
         if (receipts.SentAtMs(letter.Record) is not null)
             return false;
-        if ((letter.Refusal ?? await FindObstacleAsync(letter)) is not { } obstacle)
+        if (await obstacles.FindAsync(letter) is not { } obstacle)
             return true;
         Refused(letter, obstacle);
         return false;
-    }
-
-    // A producer would create a missing topic, and wait for a missing partition.
-    private async ValueTask<string?> FindObstacleAsync(DeadLetter letter)
-    {
-        if (!origins.TryGetValue(letter.Origin!, out TopicMetadata? origin))
-            origins[letter.Origin!] = origin = (await cluster.Admin.Topics.DescribeAsync([letter.Origin!], cluster.Cancellation))[0];
-        if (origin.Error != ErrorCode.None)
-            return $"Its origin cannot be written: {KafkaException.Of(origin.Error, $"topic '{letter.Origin}'", ApiKey.Metadata).Message}";
-        return letter.Partition >= origin.Partitions.Count ? $"The topic {letter.Origin} has no partition {letter.Partition}." : null;
     }
 
     private async Task PaceAsync(long began, double? perSecond)

@@ -89,6 +89,24 @@ public sealed class DeadLetterTests
         );
 
     [Fact]
+    public void The_dead_letter_of_a_cold_record_waits_while_the_tier_is_unreachable() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a");
+                FakeTier tier = FakeTier.Take(world);
+                ShareMember member = await ShareMember.ConnectAsync(world, "one");
+                await member.FetchAsync(topic, 5000);
+                tier.Error = ErrorCode.ReplicaNotAvailable;
+                Assert.Equal(ErrorCode.None, await member.AcknowledgeAsync(topic, 0, 0, Reject));
+                await member.FetchAsync(topic, 5000);
+                Assert.InRange(tier.Reads, 2, int.MaxValue);
+                tier.Error = ErrorCode.None;
+                Assert.Equal("a", Encoding.UTF8.GetString(Assert.Single(await CopiesAsync(world, 1)).Value ?? []));
+            }
+        );
+
+    [Fact]
     public void A_record_that_reaches_the_delivery_limit_goes_to_the_dead_letter_topic() =>
         Run(
             async (world, topic) =>

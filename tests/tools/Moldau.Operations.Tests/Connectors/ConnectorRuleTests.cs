@@ -34,6 +34,9 @@ public sealed class ConnectorRuleTests
         """{"id":0,"state":"RUNNING","tables":[{"name":"a.b","state":"INCOMPLETE"}]}""",
         "Critical connector-incomplete"
     )]
+    [InlineData("Schedule", """{"id":0,"state":"RUNNING","gauges":{"pending_schedules":9,"endangered_schedules":0}}""", "")]
+    [InlineData("Schedule", """{"id":0,"state":"RUNNING","gauges":{"endangered_schedules":1}}""", "Warning connector-schedules")]
+    [InlineData("Schedule", """{"id":0,"state":"RUNNING","gauges":{"dead_schedules":1}}""", "Notice connector-schedules")]
     [InlineData("PostgresConnector", """{"id":0,"state":"FAILED","trace":"x"}""", "Critical connector-failed, Warning connector-slot")]
     public void A_connector_that_Connect_calls_running_is_judged_by_its_tasks(string plugin, string tasks, string findings)
     {
