@@ -11,6 +11,7 @@ public sealed class RewriteTests(Servers servers) : IClassFixture<Servers>
     private const string EmptiedAtOnce = "ALTER TABLE t SET UNLOGGED; DELETE FROM t; ALTER TABLE t SET LOGGED";
     private const string Keyless = "ALTER TABLE t REPLICA IDENTITY FULL, DROP CONSTRAINT t_pkey; ";
     private const string Creation = "CREATE TABLE t PARTITION OF root DEFAULT; ALTER TABLE t REPLICA IDENTITY FULL; ";
+    private const string Attachment = "ALTER TABLE root ATTACH PARTITION t DEFAULT";
     private const string Rows = "INSERT INTO t VALUES (1), (2)";
 
     [Theory]
@@ -158,6 +159,33 @@ public sealed class RewriteTests(Servers servers) : IClassFixture<Servers>
 
         Assert.Equal(isNamed, capture.Driver!.Tables.Single().Cause?.Contains("truncated", StringComparison.Ordinal) ?? false);
         Assert.Equal([$"public.root {(isNamed ? "Incomplete" : "Streaming")}"], capture.States);
+    }
+
+    [Theory]
+    [InlineData(Rows + "|" + Emptied + "|" + Attachment, "c1 c2", "Incomplete")]
+    [InlineData("ALTER TABLE t SET UNLOGGED|" + Rows + "|ALTER TABLE t SET LOGGED|" + Attachment, "r1 r2", "Streaming")]
+    [InlineData(
+        "ALTER TABLE t SET UNLOGGED|" + Rows + "|ALTER TABLE t SET LOGGED|" + Attachment + "|DELETE FROM t WHERE id = 1",
+        "d1 -1 r2",
+        "Streaming"
+    )]
+    public async Task An_attached_partition_is_checked_if_its_topic_got_changes_from_before_its_file(
+        string transactions,
+        string expected,
+        string state
+    )
+    {
+        await using Capture capture = await servers.NewAsync(
+            "CREATE TABLE root (id int PRIMARY KEY, n int) PARTITION BY LIST (id)",
+            "table.include.list=public.root"
+        );
+        await capture.StartAsync();
+        await capture.SettleAsync();
+
+        await capture.SqlAsync([TableWith("int"), .. transactions.Split('|')]);
+
+        Assert.Equal(expected, await capture.SettleBriefAsync());
+        Assert.Equal([$"public.root {state}"], capture.States);
     }
 
     [Fact]

@@ -192,7 +192,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
             int ordinal = CountRow(lsn);
             if (table.Target is not { } target)
                 continue;
-            table.IsTruncated = true;
+            table.AwaitsFirstChange = true;
             parts.Watch.NoteTruncation(target, table.Relation.Oid, xid);
             if (settings.Skips(Operations.Truncate) || !done.Add(target.FullName))
                 continue;
@@ -257,7 +257,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     )
     {
         await PrepareAsync(table, cancellation);
-        if (described != 0 || table.IsTruncated)
+        if (described != 0 || table.AwaitsFirstChange)
             await NoteFirstChangeAsync(table, lsn, cancellation);
         if (table.Layout is null)
             return;
@@ -281,7 +281,7 @@ internal sealed class ChangeDecoder(TaskParts parts, WalIdentity wal, Position f
     {
         long store = described == 0 ? table.Relation.Oid : described;
         described = 0;
-        table.IsTruncated = false;
+        table.AwaitsFirstChange = false;
         if (table.Target is not { } target)
             return;
         if (store != table.Relation.Oid)

@@ -22,6 +22,7 @@ internal sealed class RelationRouter(Settings settings, Catalog catalog, LayoutR
         if (target.IsSameAs(table.Target))
             return;
         table.Target = target;
+        table.AwaitsFirstChange = true;
         await DescribeAsync(table, cancellation);
     }
 

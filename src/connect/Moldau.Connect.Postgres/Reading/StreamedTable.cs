@@ -25,8 +25,8 @@ internal sealed class StreamedTable(Relation relation)
     /// <summary>Gets or sets the cells that the post-processor reads again if a change lacks their values.</summary>
     public int[] ReselectedCells { get; set; } = [];
 
-    /// <summary>Gets or sets whether the stream has truncated the table, and has had no change of it since.</summary>
-    public bool IsTruncated { get; set; }
+    /// <summary>Gets or sets whether the stream has had no change of the table since it was truncated, or got its target.</summary>
+    public bool AwaitsFirstChange { get; set; }
 
     public object?[] Cells { get; } = new object?[relation.Columns.Count];
 

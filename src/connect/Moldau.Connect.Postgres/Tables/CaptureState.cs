@@ -20,6 +20,9 @@ internal sealed record StoreRecord(long Oid, long File, string[] Memberships)
     /// <summary>Gets whether no survey has seen the file, because it is the empty one with which the store was created.</summary>
     public bool IsNew { get; init; }
 
+    /// <summary>Gets whether it is new only to its topic, which therefore has none of its rows but those that the stream has sent.</summary>
+    public bool HasJoined { get; init; }
+
     /// <summary>Gets the transaction of the stream's last truncation since the file was recorded, or 0.</summary>
     public long TruncatedXid { get; init; }
 

@@ -42,21 +42,29 @@ internal sealed class RewriteCheck(Settings settings, TableStates states, Survey
     /// <summary>Records the new file, and its gap if it leaves one. It does nothing while the store is locked, or if it has changed again.</summary>
     public async Task RunAsync(Database database, CancellationToken cancellation)
     {
-        if (await RewriteProbe.ReadAsync(database, store, was.Surveyed!, cancellation) is not { } probe)
+        if (was is not { HasJoined: true, Refill: null } && !await TryJudgeAsync(database, cancellation))
             return;
-        Risks risks = RisksIn(probe);
-        if (risks != Risks.None)
-        {
-            if (await probe.SampleAsync(was.Refill?.Xid ?? 0, cancellation) is not { } sample)
-                return;
-            Record(Remaining(risks, probe, sample));
-        }
         StoreRecord explained = new(store.Oid, store.File, was.Memberships) { Toast = store.Toast };
         states.UpdateStores(file.Table, each => each.Oid == store.Oid ? explained : each);
     }
 
+    private async Task<bool> TryJudgeAsync(Database database, CancellationToken cancellation)
+    {
+        if (await RewriteProbe.ReadAsync(database, store, was.Surveyed!, cancellation) is not { } probe)
+            return false;
+        Risks risks = RisksIn(probe);
+        if (risks == Risks.None)
+            return true;
+        if (await probe.SampleAsync(was.Refill?.Xid ?? 0, cancellation) is not { } sample)
+            return false;
+        Record(Remaining(risks, probe, sample));
+        return true;
+    }
+
     private Risks RisksIn(RewriteProbe probe)
     {
+        if (was.HasJoined && was.Refill!.IsAfter(probe.FileXid))
+            return Risks.None;
         bool isFirstFile = store.File == was.File;
         Risks risks = IsTruncationSent || settings.Skips(Operations.Truncate) ? Risks.None : RiskOfTruncation(probe, isFirstFile);
         if (isFirstFile || probe.IsFromTruncation || (was.Toast != 0 && was.Toast == store.Toast))

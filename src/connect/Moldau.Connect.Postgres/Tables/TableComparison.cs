@@ -109,7 +109,7 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
     {
         string name = table.FullName;
         bool isWhole = isNewName && IsNew(table) && table.Stores.All(store => IsStreamedFromCreation(store, table));
-        StoreRecord[] stores = [.. table.Stores.Select(store => isWhole ? FollowNew(store, table) : RecordOf(store, table))];
+        StoreRecord[] stores = [.. table.Stores.Select(store => isWhole ? FollowNew(store, table) : FollowJoined(store, table))];
         states.Update(name, record =>
             record with
             {
@@ -151,11 +151,17 @@ internal sealed class TableComparison(Settings settings, TableStates states, Sur
         if (IsStreamedFromCreation(store, table))
             return FollowNew(store, table);
         states.MarkUnread(table.FullName, $"The partition {store} was attached.", store.Oid);
-        return RecordOf(store, table);
+        return FollowJoined(store, table);
     }
 
     // The first file of a table has the number of its OID.
     private StoreRecord FollowNew(Table store, Table table) => Follow(store, table, new(store.Oid, store.Oid, []) { IsNew = true });
+
+    // The stream may still bring changes from before the survey, and from before the present file.
+    private StoreRecord FollowJoined(Table store, Table table) =>
+        checkedXid > 0 && settings.IsStreaming
+            ? Follow(store, table, new(store.Oid, store.Oid, []) { IsNew = true, HasJoined = true })
+            : RecordOf(store, table);
 
     // The record keeps the old file until a RewriteCheck has explained the new one.
     private StoreRecord Follow(Table store, Table table, StoreRecord was)
