@@ -328,7 +328,8 @@ public sealed class TableStateTests(Servers servers)
     [InlineData("CREATE TABLE loaded (id int PRIMARY KEY, body text); INSERT INTO loaded VALUES (21)|")]
     [InlineData("CREATE TABLE loaded (id int PRIMARY KEY, body text); INSERT INTO loaded VALUES (21);")]
     [InlineData(
-        "CREATE TABLE loaded (id int PRIMARY KEY, body text) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF loaded DEFAULT; INSERT INTO loaded VALUES (21);"
+        "CREATE TABLE loaded (id int PRIMARY KEY, body text) PARTITION BY LIST (id);"
+            + "CREATE TABLE leaf PARTITION OF loaded DEFAULT; INSERT INTO loaded VALUES (21);"
     )]
     [InlineData(
         "CREATE TABLE loaded PARTITION OF parts FOR VALUES FROM (20) TO (30); ALTER TABLE parts DETACH PARTITION loaded; INSERT INTO loaded VALUES (21);"
