@@ -36,14 +36,14 @@ internal static class CompareBench
         var log = new RunLog(options.Runs, results =>
         {
             table = ComparisonTable.Render(results, CellCatalog.All, measured, peer?.Version, options.Baseline);
-            if (options.ReplacesResults)
-                ResultsFile.Write(ResultsChart.ResultsPath, "compare", table);
+            if (options.Section is { } section)
+                ResultsFile.Write(ResultsChart.ResultsPath, section, table);
         });
         await new Comparison(contenders, cells, options.Scale with { Tools = peer, Executable = executable }, log).RunAsync(options.Runs);
         Console.WriteLine();
         Console.WriteLine(table);
         // Only now, because the table of an unfinished run lacks cells that the chart shows.
-        if (options.ReplacesResults)
+        if (options.Section == CellCatalog.Headline)
             ResultsChart.Write();
         return log.HasVoids ? 1 : 0;
     }

@@ -51,9 +51,11 @@ internal sealed record CompareOptions
     /// <summary>Gets another executable of Moldau, which is measured instead of Apache Kafka; null for none.</summary>
     public string? Baseline { get; init; }
 
-    /// <summary>Gets whether the tables are written to bench/RESULTS.md, and not only printed.</summary>
-    public bool ReplacesResults =>
-        this is { Cells: [CellCatalog.Headline], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false, IsAlone: false };
+    /// <summary>Gets the section of bench/RESULTS.md that the tables replace; null if they are only printed.</summary>
+    public string? Section =>
+        this is { Cells: [CellCatalog.Headline or CellCatalog.Features], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false, IsAlone: false }
+            ? Cells[0]
+            : null;
 
     /// <summary>Gets how much the cells move, and how long they take.</summary>
     public CellScale Scale
@@ -64,7 +66,7 @@ internal sealed record CompareOptions
             CellScale full = CellScale.Of(Gibibytes, TimeSpan.FromSeconds(Seconds), soak);
             CellScale scale =
                 IsQuick ? CellScale.Quick(soak)
-                : IsShort || Cells is [CellCatalog.Headline or CellCatalog.DataPath or CellCatalog.Efficiency] ? full.Shortened()
+                : IsShort || Cells is [CellCatalog.Headline or CellCatalog.DataPath] ? full.Shortened()
                 : full;
             // A quarter of this preset's volume is written in a third of a second, which one pause of the host can double.
             if (Cells is [CellCatalog.DataPath] && !IsQuick)
@@ -80,8 +82,7 @@ internal sealed record CompareOptions
             --baseline FILE    another moldau executable, measured instead of Apache Kafka
             --cells headline   three short runs of the cells of bench/RESULTS.md, whose tables and chart are replaced
             --cells data-path  two short runs of a cell for each part of the data path
-            --cells efficiency three short runs of the cells for CPU time, production's width and the broker on one core
-            --cells features   two runs of a cell for each feature: codecs, TLS, compaction, transactions, groups, recovery
+            --cells features   two runs of each feature on a small and a large input, whose tables in bench/RESULTS.md are replaced
             --warmup-seconds N a warm-up that has not put the JIT compiler to rest begins no round after this time (300)
             --runs N           how often each is measured (5)
             --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
@@ -140,7 +141,7 @@ internal sealed record CompareOptions
         var brief = new CompareOptions { Attempts = 1, Gibibytes = 0.5 };
         if (args.Contains("--quick"))
             return brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 };
-        if (args.Contains(CellCatalog.Headline) || args.Contains(CellCatalog.Efficiency) || args.Contains("--short"))
+        if (args.Contains(CellCatalog.Headline) || args.Contains("--short"))
             return brief with { Runs = 3, WarmupSeconds = 600 };
         if (args.Contains(CellCatalog.DataPath))
             return brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 };

@@ -61,7 +61,7 @@ public sealed class CellCatalogTests
     }
 
     [Theory]
-    [InlineData(CellCatalog.Efficiency, "width", "cluster-idle-partitions", "one-core-wide-full", "one-core-consume-big")]
+    [InlineData(CellCatalog.Headline, "width", "cluster-idle-partitions", "one-core-wide-full", "one-core-consume-big")]
     [InlineData(CellCatalog.Features, "produce-gzip", "compaction-lz4", "metadata-1000", "offset-commit-1")]
     public void A_preset_chooses_its_cells(string preset, params string[] some) =>
         Assert.Superset(some.ToHashSet(), CellCatalog.Chosen([preset], Driver.Both).Select(cell => cell.Name).ToHashSet());

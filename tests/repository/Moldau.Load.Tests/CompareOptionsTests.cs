@@ -26,14 +26,15 @@ public sealed class CompareOptionsTests
 
     [Theory]
     [InlineData(true, "--cells", "headline", "--peer", "there")]
+    [InlineData(true, "--cells", "features", "--peer", "there")]
     [InlineData(false, "--cells", "headline")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--quick")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--driver", "wire")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--baseline", "old")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--alone")]
     [InlineData(false, "--cells", "soak", "--peer", "there")]
-    public void Only_a_whole_comparison_of_the_headline_cells_replaces_the_results(bool replaces, params string[] args) =>
-        Assert.Equal(replaces, CompareOptions.Parse(args).ReplacesResults);
+    public void Only_a_whole_comparison_of_the_headline_or_the_features_replaces_results(bool replaces, params string[] args) =>
+        Assert.Equal(replaces, CompareOptions.Parse(args).Section is not null);
 
     [Theory]
     [InlineData("--quick", "--runs", "3")]
@@ -44,7 +45,7 @@ public sealed class CompareOptionsTests
 
         Assert.Equal(3, options.Runs);
         Assert.True(options.IsQuick);
-        Assert.False(options.ReplacesResults);
+        Assert.Null(options.Section);
     }
 
     [Fact]

@@ -50,7 +50,8 @@ internal abstract class ServedCell(string name, string what, FlushTier tier, IRe
     public BrokerKind Kind => new(Tier, Nodes, IsEncrypted, IsOnOneCore, OwnBroker is null ? null : Name);
 
     /// <summary>Gets the load that makes a broker compile what the cell needs. Equal loads of several cells run once.</summary>
-    public virtual WarmupLoad WarmUp => Warmup.ReplayAsync;
+    /// <remarks>On one core, .NET begins to compile only after many seconds, so short rounds would look like those of a warm broker.</remarks>
+    public virtual WarmupLoad WarmUp => IsOnOneCore ? MeasureAsync : Warmup.ReplayAsync;
 
     // Each further kind of broker takes long to start and to warm up.
     public override bool IsDefault => Nodes == 1 && !IsOnOneCore && OwnBroker is null;

@@ -15,9 +15,6 @@ internal static class CellCatalog
     /// <summary>The name that chooses a cell for each part of the data path, to compare two builds.</summary>
     public const string DataPath = "data-path";
 
-    /// <summary>The name that chooses the cells of the aims for CPU time and for the rate on one core.</summary>
-    public const string Efficiency = "efficiency";
-
     /// <summary>The name that chooses a cell for each feature beside plain producing and consuming.</summary>
     public const string Features = "features";
 
@@ -59,10 +56,7 @@ internal static class CellCatalog
             [new(Records), new(Cost)]
         ),
         .. OneRecord(),
-        Compressed("lz4", CompressionType.Lz4),
-        Compressed("zstd", CompressionType.Zstd),
-        Compressed("snappy", CompressionType.Snappy),
-        Compressed("gzip", CompressionType.Gzip),
+        .. CodecCells,
         new ProduceCell(
             "produce-idempotent",
             "produce, 1 KiB records in 256 KiB batches, 1 partition, acks=all, idempotent",
@@ -145,13 +139,16 @@ internal static class CellCatalog
             [new("p50 ms"), new("p99 ms"), new("p99.9 ms"), new(LatencyCell.BareP99)]
         ),
         new TransactionsCell("transactions", 1, FlushTier.PageCache),
+        new TransactionsCell("transactions-large", 1, FlushTier.PageCache, recordsEach: 3000),
         .. RequestCell.All,
         new CommandCell(1),
         new CommandCell(1000),
         new CompactionCell("compaction-small", SmallRecord, Confluent.Kafka.CompressionType.None),
         new CompactionCell("compaction-lz4", BigRecord, Confluent.Kafka.CompressionType.Lz4),
-        new RebalanceCell(),
-        new ShareCell(),
+        new RebalanceCell("rebalance", width: 1),
+        new RebalanceCell("rebalance-large", width: 10),
+        new ShareCell("share", JobBacklog.SmallJobBytes),
+        new ShareCell("share-large", jobBytes: 10_000),
         new SlowJobCell(),
         new ScheduleCell(),
         new StartCell(),
@@ -174,12 +171,16 @@ internal static class CellCatalog
     [
         EverydayCell.OneNode,
         EverydayCell.ThreeNodes,
+        ProductionWidthCell.OneNode,
+        IdleNeighboursCell.CellName,
         "librdkafka-produce-big",
         "librdkafka-consume-big",
         "librdkafka-keyed",
         "producer-perf",
         "wide-full",
         "wide-full-pagecache",
+        "one-core",
+        "commands-1",
         "memory-defaults",
         "start",
     ];
@@ -196,38 +197,33 @@ internal static class CellCatalog
         "failover-kill-broker",
     ];
 
-    private static readonly string[] EfficiencyCells =
-    [
-        EverydayCell.OneNode,
-        ProductionWidthCell.OneNode,
-        IdleNeighboursCell.CellName,
-        "librdkafka-produce-big",
-        "librdkafka-consume-big",
-        "librdkafka-keyed",
-        "producer-perf",
-        "wide-full",
-        "one-core",
-    ];
-
     private static readonly string[] FeatureCells =
     [
-        "produce-lz4",
-        "produce-zstd",
-        "produce-snappy",
-        "produce-gzip",
+        .. CodecCells.Select(static cell => cell.Name),
         "tls",
         "compaction",
         "transactions",
+        "transactions-large",
         "share",
+        "share-large",
         "metadata",
         "offset-commit",
         "rebalance",
+        "rebalance-large",
         "recovery-1",
         "recovery-1000",
         "commands",
     ];
 
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput), new(Cost)];
+
+    private static IEnumerable<Cell> CodecCells =>
+        [
+            .. Compressed("lz4", CompressionType.Lz4),
+            .. Compressed("zstd", CompressionType.Zstd),
+            .. Compressed("snappy", CompressionType.Snappy),
+            .. Compressed("gzip", CompressionType.Gzip),
+        ];
 
     /// <summary>The cells that names choose: a whole name, or how names begin.</summary>
     /// <exception cref="Startup.LoadUsageException">A name chooses none.</exception>
@@ -239,7 +235,6 @@ internal static class CellCatalog
         {
             [Headline] => HeadlineCells,
             [DataPath] => DataPathCells,
-            [Efficiency] => EfficiencyCells,
             [Features] => FeatureCells,
             _ => names,
         };
@@ -270,17 +265,29 @@ internal static class CellCatalog
             [.. BigFigures, new(BareAppend)]
         );
 
-    private static ProduceCell Compressed(string codec, CompressionType type) =>
-        new(
-            $"produce-{codec}",
-            $"produce, 1 KiB records in 256 KiB batches compressed with {codec}, 1 partition, acks=all; MB as sent",
-            FlushTier.PageCache,
-            1,
-            () => BatchTemplate.OfBytes(BigBatch, BigRecord, type),
-            batch => new ProducePlan(batch, BigConnections, BigDepth, -1),
-            ProduceVolume.Compressed,
-            BigFigures
-        );
+    private static IEnumerable<Cell> Compressed(string codec, CompressionType type) =>
+        [
+            new ProduceCell(
+                $"produce-{codec}",
+                $"produce, 1 KiB records in 256 KiB batches compressed with {codec}, 1 partition, acks=all; MB as sent",
+                FlushTier.PageCache,
+                1,
+                () => BatchTemplate.OfBytes(BigBatch, BigRecord, type),
+                batch => new ProducePlan(batch, BigConnections, BigDepth, -1),
+                ProduceVolume.Compressed,
+                BigFigures
+            ),
+            new ProduceCell(
+                $"produce-{codec}-small",
+                "the same with 100 B records in 8 KiB batches",
+                FlushTier.PageCache,
+                1,
+                () => BatchTemplate.OfBytes(SmallBatch, SmallRecord, type),
+                batch => new ProducePlan(batch, BigConnections, BigDepth, -1),
+                ProduceVolume.Compressed,
+                BigFigures
+            ),
+        ];
 
     private static IEnumerable<Cell> OneCore() =>
         [

@@ -11,7 +11,7 @@ internal sealed class JobBacklog : IAsyncDisposable
 {
     public const int Members = 4,
         Partitions = 4,
-        RecordBytes = 100;
+        SmallJobBytes = 100;
 
     private const int BatchBytes = 8 * 1024;
 
@@ -31,13 +31,13 @@ internal sealed class JobBacklog : IAsyncDisposable
     private string Group => topic.Name;
 
     /// <summary>Creates the topic and the group, and writes at least so many bytes of jobs.</summary>
-    public static async Task<JobBacklog> CreateAsync(BrokerUnderTest broker, long bytes)
+    public static async Task<JobBacklog> CreateAsync(BrokerUnderTest broker, long bytes, int jobBytes = SmallJobBytes)
     {
         TestTopic topic = await TestTopic.CreateAsync(broker, TestTopic.Unique("jobs"), Partitions);
         var backlog = new JobBacklog(topic, KafkaClient.Create(broker.Bootstrap));
         try
         {
-            await Filling.WriteAsync(topic, BatchTemplate.OfBytes(BatchBytes, RecordBytes), backlog.ledger, bytes);
+            await Filling.WriteAsync(topic, BatchTemplate.OfBytes(BatchBytes, jobBytes), backlog.ledger, bytes);
             await backlog.client.Admin.Configs.AlterAsync(
                 new ConfigResource(ConfigResourceType.Group, backlog.Group),
                 [new ConfigChange("share.auto.offset.reset", ConfigOperation.Set, "earliest")]

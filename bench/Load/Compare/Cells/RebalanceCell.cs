@@ -7,10 +7,12 @@ namespace Moldau.Load.Compare.Cells;
 /// Measures how long partitions have no reader while stock consumers join, leave and restart. Each client has a group and a topic of its own.
 /// Both run at the same time, because they do little but wait for their next heartbeat. Without Apache Kafka's tools, Java's figures are missing.
 /// </summary>
-internal sealed class RebalanceCell()
+/// <param name="name">The name of the cell.</param>
+/// <param name="width">The partitions that a member which completes the group gets from each of the others.</param>
+internal sealed class RebalanceCell(string name, int width)
     : LifeCell(
-        "rebalance",
-        "10 stock consumers with the consumer protocol and 90 partitions",
+        name,
+        $"10 stock consumers with the consumer protocol and {90 * width} partitions",
         [.. RebalancePlay.FiguresOf("librdkafka"), .. RebalancePlay.FiguresOf("Java")]
     )
 {
@@ -33,11 +35,11 @@ internal sealed class RebalanceCell()
             await using TestTopic topic = await TestTopic.CreateAsync(
                 broker,
                 $"{Name}-{client}",
-                RebalancePlay.PartitionsFor(scale.GroupMembers)
+                width * RebalancePlay.PartitionsFor(scale.GroupMembers)
             );
             var watch = new GroupWatch(topic.Partitions, TimeProvider.System);
             await using IStockMembers members = create(topic, watch);
-            return await new RebalancePlay(members, watch, scale.GroupMembers).RunAsync();
+            return await new RebalancePlay(members, watch, scale.GroupMembers, topic.Partitions).RunAsync();
         }
     }
 }

@@ -6,10 +6,10 @@ using Moldau.Load.Compare.Wire;
 namespace Moldau.Load.Compare.Cells;
 
 /// <summary>Measures how fast the members of a share group read and accept records.</summary>
-internal sealed class ShareCell()
+internal sealed class ShareCell(string name, int jobBytes)
     : ServedCell(
-        "share",
-        $"{JobBacklog.Members} members of a share group read and accept records of {JobBacklog.RecordBytes} B from {JobBacklog.Partitions} partitions",
+        name,
+        $"{JobBacklog.Members} members of a share group read and accept records of {jobBytes} B from {JobBacklog.Partitions} partitions",
         FlushTier.PageCache,
         [new("records/s"), new("broker's CPU-µs for each record")]
     )
@@ -18,10 +18,14 @@ internal sealed class ShareCell()
 
     public override WarmupLoad WarmUp => AcceptAllAsync;
 
-    /// <summary>Has a new group accept a backlog, and returns the figures of this cell.</summary>
-    public static async Task<double[]> AcceptAllAsync(BrokerUnderTest broker, CellScale scale)
+    /// <summary>Has a new group accept a backlog of small jobs.</summary>
+    public static Task AcceptAllAsync(BrokerUnderTest broker, CellScale scale) => AcceptAllAsync(broker, scale, JobBacklog.SmallJobBytes);
+
+    public override Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale) => AcceptAllAsync(broker, scale, jobBytes);
+
+    private static async Task<double[]> AcceptAllAsync(BrokerUnderTest broker, CellScale scale, int jobBytes)
     {
-        await using JobBacklog backlog = await JobBacklog.CreateAsync(broker, scale.SmallBytes);
+        await using JobBacklog backlog = await JobBacklog.CreateAsync(broker, scale.SmallBytes, jobBytes);
         var progress = new Progress(backlog.Jobs, broker);
         await backlog.WorkAsync(AcknowledgementMode.Implicit, async (consumer, ended) =>
         {
@@ -32,8 +36,6 @@ internal sealed class ShareCell()
             throw new LostRecordsException($"{backlog.Jobs} records were written, and {progress.Read} delivered");
         return [progress.PerSecond, progress.ProcessorTime.TotalMicroseconds / backlog.Jobs];
     }
-
-    public override Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale) => AcceptAllAsync(broker, scale);
 
     /// <summary>What all members have read since the first record: joining takes the time of a heartbeat with every broker.</summary>
     private sealed class Progress(long records, BrokerUnderTest broker)

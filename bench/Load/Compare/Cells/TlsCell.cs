@@ -9,13 +9,12 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class TlsCell()
     : LifeCell(
         "tls",
-        "TLS 1.3: produce and consume 1 KiB records in 256 KiB batches, 4 connections with a partition each",
-        [new("MB/s produced"), new("CPU-s per GB produced"), new("MB/s consumed"), new("CPU-s per GB consumed")]
+        "TLS 1.3: produce and consume 1 KiB records in batches of 256 and of 8 KiB, 4 connections with a partition each",
+        [.. FiguresOf("large"), .. FiguresOf("small")]
     )
 {
     private const int Partitions = 4,
         Depth = 5,
-        BatchBytes = 256 * 1024,
         RecordBytes = 1024,
         WarmupPart = 4;
 
@@ -25,8 +24,24 @@ internal sealed class TlsCell()
     {
         await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier, isEncrypted: true);
         await Warmup.RunAsync(broker, scale, [Warmup.ReplayAsync]);
-        BatchTemplate batch = BatchTemplate.OfBytes(BatchBytes, RecordBytes);
-        await using TestTopic topic = await TestTopic.CreateAsync(broker, Name, Partitions);
+        return
+        [
+            .. await MeasureAsync(broker, scale, BatchTemplate.OfBytes(256 * 1024, RecordBytes)),
+            .. await MeasureAsync(broker, scale, BatchTemplate.OfBytes(8 * 1024, RecordBytes)),
+        ];
+    }
+
+    private static IEnumerable<Figure> FiguresOf(string size) =>
+        [
+            new($"{size}: MB/s produced"),
+            new($"{size}: CPU-s per GB produced"),
+            new($"{size}: MB/s consumed"),
+            new($"{size}: CPU-s per GB consumed"),
+        ];
+
+    private async Task<double[]> MeasureAsync(BrokerUnderTest broker, CellScale scale, BatchTemplate batch)
+    {
+        await using TestTopic topic = await TestTopic.CreateAsync(broker, TestTopic.Unique(Name), Partitions);
         var ledger = new PartitionLedger(Partitions);
         long requests = scale.BigBytes / 2 / batch.Bytes.Length;
         await ProduceAsync(requests / WarmupPart);

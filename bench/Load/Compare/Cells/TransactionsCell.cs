@@ -11,17 +11,16 @@ using Moldau.Protocol;
 namespace Moldau.Load.Compare.Cells;
 
 /// <summary>Measures how many transactions producers commit, and how long a commit takes.</summary>
-internal sealed class TransactionsCell(string name, int nodes, FlushTier tier)
+internal sealed class TransactionsCell(string name, int nodes, FlushTier tier, int recordsEach = 3)
     : ServedCell(
         name,
-        $"{Producers} producers on {nodes} node{(nodes == 1 ? "" : "s")}, each with one transaction after the other: 3 records of 100 B to 3 partitions",
+        $"{Producers} producers on {nodes} node{(nodes == 1 ? "" : "s")}, each with one transaction after the other: {recordsEach} records of {RecordBytes} B to {Math.Min(recordsEach, Partitions)} partitions",
         tier,
         [new("transactions/s"), new("commit p50 ms"), new("commit p99 ms")]
     )
 {
     private const int Producers = 20,
         Partitions = 6,
-        RecordsEach = 3,
         RecordBytes = 100;
 
     // It takes as long as the cells of latencies, because commits are few.
@@ -37,11 +36,11 @@ internal sealed class TransactionsCell(string name, int nodes, FlushTier tier)
         long began = Stopwatch.GetTimestamp();
         long committed = await CommitAsync(client, topic, scale.LatencyTime, took);
         double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        await RequireAsync(client, topic, RecordsEach * (before + committed));
+        await RequireAsync(client, topic, recordsEach * (before + committed));
         return [committed / seconds, Latencies.Milliseconds(took, 50), Latencies.Milliseconds(took, 99)];
     }
 
-    private static async Task<long> CommitAsync(KafkaClient client, TestTopic topic, TimeSpan time, LongHistogram took)
+    private async Task<long> CommitAsync(KafkaClient client, TestTopic topic, TimeSpan time, LongHistogram took)
     {
         long began = Stopwatch.GetTimestamp();
         long[] committed = await Task.WhenAll(Enumerable.Range(0, Producers).Select(ProduceAsync));
@@ -60,7 +59,7 @@ internal sealed class TransactionsCell(string name, int nodes, FlushTier tier)
                 await using Transaction transaction = await producer.BeginTransactionAsync();
                 await Task.WhenAll(
                     Enumerable
-                        .Range(0, RecordsEach)
+                        .Range(0, recordsEach)
                         .Select(i =>
                             transaction.ProduceAsync(new ProducerRecord(topic.Name, value) { Partition = (index + i) % topic.Partitions })
                         )

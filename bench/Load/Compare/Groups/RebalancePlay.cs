@@ -8,7 +8,8 @@ namespace Moldau.Load.Compare.Groups;
 /// <param name="clients">The consumers.</param>
 /// <param name="watch">What they report to.</param>
 /// <param name="size">The members of the complete group.</param>
-internal sealed class RebalancePlay(IStockMembers clients, GroupWatch watch, int size)
+/// <param name="partitions">The partitions of its topic.</param>
+internal sealed class RebalancePlay(IStockMembers clients, GroupWatch watch, int size, int partitions)
 {
     private const int Joins = 2;
 
@@ -57,7 +58,7 @@ internal sealed class RebalancePlay(IStockMembers clients, GroupWatch watch, int
 
         TimeSpan restart = await RestartAllAsync();
         // A sum, because a broker that reacts sooner moves more partitions: to the others, and back.
-        double unreadMs = watch.TakeGaps().Sum(static gap => gap.TotalMilliseconds) / PartitionsFor(size);
+        double unreadMs = watch.TakeGaps().Sum(static gap => gap.TotalMilliseconds) / partitions;
         return [MeanMs(joinGaps), MeanMs(joins), MeanMs(leaveGaps), unreadMs, restart.TotalSeconds];
     }
 
