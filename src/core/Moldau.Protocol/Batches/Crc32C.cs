@@ -15,7 +15,7 @@ public static class Crc32C
     private const int LongBlock = 4096;
     private const int ShortBlock = 256;
 
-    private static readonly uint[] Table = Crc32Tables.Bytewise(Crc32Tables.Castagnoli);
+    private static readonly uint[] Table = Crc32Tables.Bytewise();
     private static readonly uint[] LongShift = Crc32Tables.Shift(Table, LongBlock);
     private static readonly uint[] ShortShift = Crc32Tables.Shift(Table, ShortBlock);
 

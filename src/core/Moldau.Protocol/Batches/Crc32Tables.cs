@@ -2,35 +2,23 @@ using System.Runtime.CompilerServices;
 
 namespace Moldau.Protocol.Batches;
 
-/// <summary>Lookup tables for the two CRC-32 polynomials, both bit-reflected.</summary>
+/// <summary>Lookup tables for CRC-32C, bit-reflected.</summary>
 internal static class Crc32Tables
 {
-    public const uint Castagnoli = 0x82f63b78;
-    public const uint Ieee = 0xedb88320;
+    private const uint Castagnoli = 0x82f63b78;
 
     /// <summary>Returns the table for processing one byte at a time: the CRC of each byte value.</summary>
-    public static uint[] Bytewise(uint polynomial)
+    public static uint[] Bytewise()
     {
         uint[] table = new uint[256];
         for (uint value = 0; value < 256; value++)
         {
             uint state = value;
             for (int bit = 0; bit < 8; bit++)
-                state = (state & 1) != 0 ? (state >> 1) ^ polynomial : state >> 1;
+                state = (state & 1) != 0 ? (state >> 1) ^ Castagnoli : state >> 1;
             table[value] = state;
         }
 
-        return table;
-    }
-
-    /// <summary>Returns eight tables of 256 entries. Table n is the byte-wise table followed by n zero bytes.</summary>
-    public static uint[] EightWide(uint polynomial)
-    {
-        uint[] table = new uint[8 * 256];
-        uint[] bytewise = Bytewise(polynomial);
-        bytewise.CopyTo(table, 0);
-        for (int i = 256; i < table.Length; i++)
-            table[i] = bytewise[(byte)table[i - 256]] ^ (table[i - 256] >> 8);
         return table;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 
 namespace Moldau.Protocol.Batches;
 
@@ -58,7 +59,7 @@ public static class RecordBatch
         if (header.IsLegacy)
         {
             int keyAt = header.Magic == 0 ? RecordBatchLayout.LegacyKeyV0 : RecordBatchLayout.LegacyKeyV1;
-            return batch.Length >= keyAt + 8 && header.Crc == Crc32.Compute(batch[RecordBatchLayout.Magic..]);
+            return batch.Length >= keyAt + 8 && header.Crc == Crc32.HashToUInt32(batch[RecordBatchLayout.Magic..]);
         }
 
         return batch.Length >= RecordBatchLayout.HeaderBytes && header.Crc == Crc32C.Compute(batch[RecordBatchLayout.Attributes..]);

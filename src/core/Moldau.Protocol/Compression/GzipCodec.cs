@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
-using Moldau.Protocol.Batches;
+using System.IO.Hashing;
 
 namespace Moldau.Protocol.Compression;
 
@@ -81,7 +81,7 @@ internal static class GzipCodec
 
     private static void WriteTrailer(ReadOnlySpan<byte> content, Span<byte> trailer)
     {
-        BinaryPrimitives.WriteUInt32LittleEndian(trailer, Crc32.Compute(content));
+        BinaryPrimitives.WriteUInt32LittleEndian(trailer, Crc32.HashToUInt32(content));
         BinaryPrimitives.WriteUInt32LittleEndian(trailer[4..], (uint)content.Length);
     }
 }

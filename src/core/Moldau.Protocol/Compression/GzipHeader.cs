@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 
 namespace Moldau.Protocol.Compression;
 
@@ -51,7 +52,7 @@ internal static class GzipHeader
         if (source.Length < position + 2)
             return false;
         ushort crc = BinaryPrimitives.ReadUInt16LittleEndian(source[position..]);
-        bool right = crc == (ushort)Batches.Crc32.Compute(source[..position]);
+        bool right = crc == (ushort)Crc32.HashToUInt32(source[..position]);
         position += 2;
         return right;
     }

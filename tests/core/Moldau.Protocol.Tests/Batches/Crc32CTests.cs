@@ -7,12 +7,11 @@ namespace Moldau.Protocol.Tests.Batches;
 public sealed class Crc32CTests
 {
     [Fact]
-    public void The_check_values_of_both_polynomials_are_correct()
+    public void The_check_value_is_correct()
     {
         byte[] digits = Encoding.ASCII.GetBytes("123456789");
         Assert.Equal(0xe3069283u, Crc32C.Compute(digits));
         Assert.Equal(0xe3069283u, Crc32C.AppendBytewise(0, digits));
-        Assert.Equal(0xcbf43926u, Crc32.Compute(digits));
     }
 
     [Fact]
@@ -42,25 +41,6 @@ public sealed class Crc32CTests
                 },
                 iter: 500
             );
-    }
-
-    [Fact]
-    public void Ieee_checksum_equals_the_bit_by_bit_definition()
-    {
-        Gen.Byte.Array[0, 300].Sample(bytes => Assert.Equal(BitByBit(bytes), Crc32.Compute(bytes)), iter: 300);
-    }
-
-    private static uint BitByBit(byte[] bytes)
-    {
-        uint state = uint.MaxValue;
-        foreach (byte value in bytes)
-        {
-            state ^= value;
-            for (int bit = 0; bit < 8; bit++)
-                state = (state & 1) != 0 ? (state >> 1) ^ Crc32Tables.Ieee : state >> 1;
-        }
-
-        return ~state;
     }
 
     private static byte[] Noise(int length)

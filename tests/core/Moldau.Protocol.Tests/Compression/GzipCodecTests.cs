@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 
@@ -61,7 +62,7 @@ public sealed class GzipCodecTests
     {
         byte[] plain = Gzip([1, 2, 3]);
         byte[] header = [.. plain[..3], 0x1e, .. plain[4..10], 2, 0, 9, 9, (byte)'n', 0, (byte)'c', 0];
-        ushort crc = (ushort)Crc32.Compute(header);
+        ushort crc = (ushort)Crc32.HashToUInt32(header);
         byte[] whole = [.. header, (byte)crc, (byte)(crc >> 8), .. plain[10..]];
         Assert.Equal([1, 2, 3], RecordCompressionTests.Decompress(CompressionType.Gzip, whole, Bound));
         whole[header.Length] ^= 1;
