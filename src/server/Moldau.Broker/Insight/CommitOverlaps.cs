@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -39,12 +41,13 @@ internal sealed class CommitOverlaps(EventLog events, TimeProvider time)
         List<(TopicPartition Partition, ClientIdentity Other)>? overlaps = null;
         lock (gate)
         {
+            long now = time.GetTimestamp();
             foreach (OffsetCommitResponse.OffsetCommitResponseTopic topic in answer.Topics)
             {
                 foreach (OffsetCommitResponse.OffsetCommitResponsePartition each in topic.Partitions)
                 {
                     var partition = new TopicPartition(topic.Name, each.PartitionIndex);
-                    if (each.ErrorCode == (short)ErrorCode.None && Note((group, partition), committer) is { } other)
+                    if (each.ErrorCode == (short)ErrorCode.None && Note((group, partition), committer, now) is { } other)
                         (overlaps ??= []).Add((partition, other.Identity));
                 }
             }
@@ -68,18 +71,20 @@ internal sealed class CommitOverlaps(EventLog events, TimeProvider time)
     }
 
     // Returns the later connection from which the partition is taken back, if that has happened before within the window.
-    private Committer? Note((string, TopicPartition) key, Committer committer)
+    private Committer? Note((string, TopicPartition) key, Committer committer, long now)
     {
-        if (!partitions.TryGetValue(key, out Commit known))
+        ref Commit last = ref CollectionsMarshal.GetValueRefOrNullRef(partitions, key);
+        if (Unsafe.IsNullRef(ref last))
         {
             if (HasRoom())
-                partitions[key] = new Commit(committer, time.GetTimestamp(), TakenBackAt: null);
+                partitions[key] = new Commit(committer, now, TakenBackAt: null);
             return null;
         }
 
+        Commit known = last;
         bool takesBack = committer.Order < known.By.Order;
-        partitions[key] = new Commit(committer, time.GetTimestamp(), takesBack ? time.GetTimestamp() : known.TakenBackAt);
-        return takesBack && known.TakenBackAt is { } before && time.GetElapsedTime(before) < Window ? known.By : null;
+        last = new Commit(committer, now, takesBack ? now : known.TakenBackAt);
+        return takesBack && known.TakenBackAt is { } before && time.GetElapsedTime(before, now) < Window ? known.By : null;
     }
 
     private bool HasRoom()

@@ -11,6 +11,21 @@ namespace Moldau.Coordinators.Runtime;
 /// <param name="kind">The coordinator, by which the numbers of record types are looked up.</param>
 public sealed class CoordinatorRecordCodec(CoordinatorKind kind)
 {
+    /// <summary>Encodes a record. The bytes belong to the writer, whose earlier content is dropped. A tombstone has no value.</summary>
+    /// <exception cref="MessageVersionException">A field does not fit, or the version does not have it.</exception>
+    public static (ReadOnlyMemory<byte> Key, NullableBytes Value) Encode(in CoordinatorRecord record, WireWriter writer)
+    {
+        writer.Reset();
+        RecordFraming.WriteCoordinatorKey(writer, record.Key);
+        int keyBytes = (int)writer.Length;
+        if (record.Value is { } value)
+            RecordFraming.WriteCoordinatorValue(writer, value, record.ValueVersion);
+        // Only record batches would begin another segment.
+        Invariant.That(writer.Segments.Count == 1);
+        ReadOnlyMemory<byte> bytes = writer.Segments[0].Memory;
+        return (bytes[..keyBytes], record.Value is null ? default(NullableBytes) : bytes[keyBytes..]);
+    }
+
     /// <summary>Encodes a key.</summary>
     /// <exception cref="MessageVersionException">A field does not fit.</exception>
     public static byte[] EncodeKey(IMessage key)

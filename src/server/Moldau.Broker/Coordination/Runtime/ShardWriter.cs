@@ -81,9 +81,10 @@ internal sealed class ShardWriter(
     {
         transaction = result.Transaction;
         Begin();
+        using var encoded = new WireWriter();
         foreach (CoordinatorRecord record in result.Records)
         {
-            if (!TryEncode(record, out byte[] key, out byte[]? value))
+            if (!TryEncode(record, encoded, out ReadOnlyMemory<byte> key, out NullableBytes value))
                 return ErrorCode.UnknownServerError;
             long bytes = builder.SizeOfNext(result.NowMs, key, value);
             if (!result.IsAtomic && builder.Count > 0 && builder.SizeInBytes + bytes > log.BatchBytesMax)
@@ -107,17 +108,16 @@ internal sealed class ShardWriter(
         options.Compression == CompressionType.None ? log.BatchBytesMax : Math.Max(log.BatchBytesMax, CoordinatorBatchBytes);
 
     // A string that the coordinator has put together from others may be too long for its field.
-    private static bool TryEncode(CoordinatorRecord record, out byte[] key, out byte[]? value)
+    private static bool TryEncode(CoordinatorRecord record, WireWriter writer, out ReadOnlyMemory<byte> key, out NullableBytes value)
     {
         try
         {
-            key = CoordinatorRecordCodec.EncodeKey(record.Key);
-            value = CoordinatorRecordCodec.EncodeValue(record);
+            (key, value) = CoordinatorRecordCodec.Encode(record, writer);
             return true;
         }
         catch (MessageVersionException)
         {
-            (key, value) = ([], null);
+            (key, value) = (default, default);
             return false;
         }
     }

@@ -31,10 +31,9 @@ internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
             && partitions.TryGetValue(partition, out offset);
     }
 
-    public void Put(string groupId, TopicPartition partition, CommittedOffset offset)
+    /// <summary>Sets an offset. Returns the one that it replaces; null if there was none.</summary>
+    public CommittedOffset? Put(string groupId, TopicPartition partition, CommittedOffset offset)
     {
-        if (undo.IsRecording)
-            Record(groupId, partition);
         if (!groups.TryGetValue(groupId, out var topics))
         {
             groups.Add(groupId, topics = new(StringComparer.Ordinal));
@@ -50,20 +49,26 @@ internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
             Resize(TopicBytes(groupId, partition.Topic));
         }
 
-        Resize(BytesOf(offset) - BytesOf(partitions.GetValueOrDefault(partition.Partition)));
+        CommittedOffset? before = partitions.GetValueOrDefault(partition.Partition);
+        if (undo.IsRecording)
+            Record(groupId, partition, before);
+        Resize(BytesOf(offset) - BytesOf(before));
         partitions[partition.Partition] = offset;
+        return before;
     }
 
-    public void Remove(string groupId, TopicPartition partition)
+    /// <summary>Removes an offset, and returns it; null if there was none.</summary>
+    public CommittedOffset? Remove(string groupId, TopicPartition partition)
     {
         if (!groups.TryGetValue(groupId, out var topics) || !topics.TryGetValue(partition.Topic, out var partitions))
-            return;
+            return null;
+        CommittedOffset? before = partitions.GetValueOrDefault(partition.Partition);
         if (undo.IsRecording)
-            Record(groupId, partition);
-        Resize(-BytesOf(partitions.GetValueOrDefault(partition.Partition)));
+            Record(groupId, partition, before);
+        Resize(-BytesOf(before));
         partitions.Remove(partition.Partition);
         if (partitions.Count > 0)
-            return;
+            return before;
         topics.Remove(partition.Topic);
         Resize(-TopicBytes(groupId, partition.Topic) - (topics.Count == 0 ? GroupBytes(groupId) : 0));
         HashSet<string> ofTopic = groupsByTopic[partition.Topic];
@@ -72,6 +77,7 @@ internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
             groupsByTopic.Remove(partition.Topic);
         if (topics.Count == 0)
             groups.Remove(groupId);
+        return before;
     }
 
     /// <summary>Returns the partitions of some topics that groups have offsets for, in no particular order.</summary>
@@ -113,9 +119,9 @@ internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
     }
 
     // Separate method, so that loading a partition allocates no closures.
-    private void Record(string groupId, TopicPartition partition)
+    private void Record(string groupId, TopicPartition partition, CommittedOffset? before)
     {
-        if (TryGet(groupId, partition.Topic, partition.Partition, out CommittedOffset? before))
+        if (before is not null)
             undo.Add(() => Put(groupId, partition, before));
         else
             undo.Add(() => Remove(groupId, partition));

@@ -59,8 +59,7 @@ internal sealed class OffsetStore
     {
         if (producer == ProducerId.None)
         {
-            Uncommitted.Changing(offset.RecordOffset, groupId, partition);
-            Committed.Put(groupId, partition, offset);
+            Uncommitted.Changed(offset.RecordOffset, groupId, partition, before: Committed.Put(groupId, partition, offset));
             return;
         }
 
@@ -79,8 +78,7 @@ internal sealed class OffsetStore
     /// <summary>Removes an offset, and the pending ones of the partition, so that no open transaction restores it.</summary>
     public void Remove(long recordOffset, string groupId, TopicPartition partition)
     {
-        Uncommitted.Changing(recordOffset, groupId, partition);
-        Committed.Remove(groupId, partition);
+        Uncommitted.Changed(recordOffset, groupId, partition, before: Committed.Remove(groupId, partition));
         foreach (OffsetMap pending in PendingOf(groupId))
             pending.Remove(groupId, partition);
     }
@@ -104,8 +102,7 @@ internal sealed class OffsetStore
                     && current.RecordOffset > offset.RecordOffset;
                 if (superseded)
                     continue;
-                Uncommitted.Changing(markerOffset, groupId, partition);
-                Committed.Put(groupId, partition, offset);
+                Uncommitted.Changed(markerOffset, groupId, partition, before: Committed.Put(groupId, partition, offset));
             }
         }
     }

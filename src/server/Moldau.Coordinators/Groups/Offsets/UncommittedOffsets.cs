@@ -15,19 +15,21 @@ namespace Moldau.Coordinators.Groups.Offsets;
 /// <param name="undo">The undo log, which records while this leader writes, and not while the partition is loaded.</param>
 internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
 {
-    private readonly LinkedList<Change> changes = new();
+    /// <summary>The room for changes that stays when all are committed. It does not count as state.</summary>
+    private const int KeptChanges = 1024;
+
+    private readonly List<Change> changes = [];
     private readonly Dictionary<string, long> inherited = new(StringComparer.Ordinal);
     private Action? removeLast;
     private long highWatermark;
 
-    /// <summary>Called before a record changes the offset of a partition.</summary>
-    public void Changing(long recordOffset, string groupId, TopicPartition partition)
+    /// <summary>Called when a record has changed the offset of a partition.</summary>
+    public void Changed(long recordOffset, string groupId, TopicPartition partition, CommittedOffset? before)
     {
         if (undo.IsRecording)
         {
-            latest.TryGet(groupId, partition.Topic, partition.Partition, out CommittedOffset? before);
-            changes.AddLast(new Change(recordOffset, groupId, partition, before));
-            undo.Add(removeLast ??= changes.RemoveLast);
+            changes.Add(new Change(recordOffset, groupId, partition, before));
+            undo.Add(removeLast ??= RemoveLast);
         }
         else if (recordOffset >= highWatermark)
         {
@@ -41,8 +43,12 @@ internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
         if (offset <= highWatermark)
             return;
         highWatermark = offset;
-        while (changes.First is { } first && first.Value.RecordOffset < offset)
-            changes.RemoveFirst();
+        int count = 0;
+        while (count < changes.Count && changes[count].RecordOffset < offset)
+            count++;
+        changes.RemoveRange(0, count);
+        if (changes.Count == 0 && changes.Capacity > KeptChanges)
+            changes.Capacity = 0;
         foreach ((string groupId, long last) in inherited)
         {
             if (last < offset)
@@ -63,9 +69,9 @@ internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
         var before = new OffsetMap(undo);
         foreach (var (partition, offset) in latest.Offsets(groupId))
             before.Put(groupId, partition, offset);
-        for (LinkedListNode<Change>? node = changes.Last; node is not null; node = node.Previous)
+        for (int i = changes.Count - 1; i >= 0; i--)
         {
-            Change change = node.Value;
+            Change change = changes[i];
             if (change.GroupId != groupId)
                 continue;
             if (change.Before is { } offset)
@@ -76,6 +82,8 @@ internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
 
         return before;
     }
+
+    private void RemoveLast() => changes.RemoveAt(changes.Count - 1);
 
     private readonly record struct Change(long RecordOffset, string GroupId, TopicPartition Partition, CommittedOffset? Before);
 }
