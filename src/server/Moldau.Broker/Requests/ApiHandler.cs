@@ -109,6 +109,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// <summary>How many more each socket thread keeps.</summary>
     private const int IdleContextsPerLoop = 4;
 
+    /// <summary>Maximum number of contexts that are too large for the pool, and are used again unless they have been collected.</summary>
+    private const int LargeContexts = 8;
+
     /// <summary>
     /// Size of a request or response, without records, beyond which its context is not pooled: the context would keep the arrays of a large
     /// message.
@@ -121,9 +124,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     // Only producers keep many requests of one loop waiting whose contexts are small.
     private readonly LoopPool<Context> idle = new(key == ApiKey.Produce ? IdleContextsPerApi : IdleContextsPerLoop, IdleContextsPerApi);
 
-    // The last context that was too large for the pool. New objects for each such request would outlive the youngest generation, and
-    // collecting them would cost as much as the request. Weak, so that it takes no memory that is needed.
-    private WeakReference<Context>? large;
+    // The last contexts that were too large for the pool. New objects for each such request would outlive the youngest generation, and
+    // collecting them would cost as much as the request. Weak, so that they take no memory that is needed.
+    private readonly WeakReference<Context>?[] large = new WeakReference<Context>?[LargeContexts];
 
     /// <summary>
     /// Handles a request: reads <c>context.Request</c> and fills <c>context.Response</c>, whose fields have their defaults. Runs on the
@@ -139,26 +142,40 @@ internal abstract class ApiHandler<TRequest, TResponse>(
         return context;
     }
 
-    // A much smaller request must not keep it alive.
-    private Context? TakeLarge(int frameBytes) =>
-        large is { } last
-        && last.TryGetTarget(out Context? context)
-        && frameBytes > context.LargestFrameBytes / 2
-        && Interlocked.CompareExchange(ref large, null, last) == last
-            ? context
-            : null;
+    // A much smaller request must not keep one alive.
+    private Context? TakeLarge(int frameBytes)
+    {
+        foreach (ref WeakReference<Context>? slot in large.AsSpan())
+        {
+            if (slot is not { } kept)
+                continue;
+            bool isWanted = !kept.TryGetTarget(out Context? context) || context.Suits(frameBytes);
+            if (isWanted && Interlocked.CompareExchange(ref slot, null, kept) == kept && context is not null)
+                return context;
+        }
+
+        return null;
+    }
+
+    private void KeepLarge(Context context) => large[Math.Max(0, Array.IndexOf(large, null))] = context.Weakly;
 
     internal sealed class Context(ApiHandler<TRequest, TResponse> handler) : RequestContext<TRequest, TResponse>
     {
-        /// <summary>Gets the size of its largest request that was too large for the pool; 0 if there was none.</summary>
-        internal int LargestFrameBytes { get; private set; }
+        // The size of its largest request with which it was too large for the pool; 0 if there was none.
+        private int largestFrameBytes;
 
         internal override ApiHandler Handler => handler;
+
+        internal WeakReference<Context> Weakly => field ??= new(this);
 
         internal override ValueTask HandleAsync() => handler.HandleAsync(this);
 
         /// <summary>Marks the context as too large for the pool.</summary>
-        internal void KeepOutOfPool() => LargestFrameBytes = Math.Max(LargestFrameBytes, FrameBytes);
+        internal void KeepOutOfPool() => largestFrameBytes = Math.Max(largestFrameBytes, FrameBytes);
+
+        /// <summary>Returns whether a request may need a context that is too large for the pool. A description grows with the cluster.</summary>
+        internal bool Suits(int frameBytes) =>
+            largestFrameBytes > RecycledDescriptionBytes ? frameBytes > largestFrameBytes / 2 : handler.Describes;
 
         internal override void Release()
         {
@@ -168,11 +185,14 @@ internal abstract class ApiHandler<TRequest, TResponse>(
             int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
             if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
                 KeepOutOfPool();
+            // A small request could keep a very large response alive, and has no lease for it.
+            bool isWorthKeeping =
+                largestFrameBytes > RecycledDescriptionBytes || (handler.Describes && ResponseBytes <= RecycledMessageBytes);
             Response.Reset();
-            if (LargestFrameBytes == 0)
+            if (largestFrameBytes == 0)
                 handler.idle.TryReturn(this);
-            else if (LargestFrameBytes > RecycledDescriptionBytes)
-                handler.large = new WeakReference<Context>(this);
+            else if (isWorthKeeping)
+                handler.KeepLarge(this);
         }
     }
 }

@@ -7,6 +7,22 @@ namespace Moldau.Broker.Tests.Handlers;
 public sealed class MetadataTests
 {
     [Fact]
+    public void A_response_has_nothing_of_the_large_one_whose_objects_it_reuses() =>
+        NodeWorld.Run(async world =>
+        {
+            await world.CreateTopicAsync("wide", 200);
+            await world.CreateTopicAsync("narrow", 2);
+            RawClient client = await world.ConnectAsync();
+            foreach ((string name, int partitions) in new[] { ("wide", 200), ("narrow", 2), ("no spaces", 0), ("wide", 200) })
+            {
+                MetadataResponse.MetadataResponseTopic topic = Assert.Single((await client.AskAsync(Named(name), 12)).Topics);
+                Assert.Equal((name, partitions == 0), (topic.Name, topic.TopicId == Uuid.Zero));
+                Assert.Equal(Enumerable.Range(0, partitions), topic.Partitions.Select(static each => each.PartitionIndex));
+                Assert.All(topic.Partitions, static each => Assert.Equal([each.LeaderId], each.ReplicaNodes));
+            }
+        });
+
+    [Fact]
     public void An_invalid_name_is_refused_and_not_created() =>
         NodeWorld.Run(async world =>
         {

@@ -31,6 +31,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         }
 
         MetadataImage image = metadata.Image;
+        var brokers = new ListenerView(image, context.Connection.Listener.Name);
         int left = Math.Max(Math.Min(request.ResponsePartitionLimit, maxPartitions()), 1);
         foreach (string name in NamesFrom(request, image))
         {
@@ -59,7 +60,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
                 continue;
             }
 
-            if (!AddTopic(context, image, topic, from, ref left))
+            if (!AddTopic(context, brokers, topic, from, ref left))
                 break;
         }
 
@@ -81,7 +82,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
     }
 
     // False if the page ends within the topic.
-    private bool AddTopic(Context context, MetadataImage image, TopicImage topic, int from, ref int left)
+    private bool AddTopic(Context context, ListenerView brokers, TopicImage topic, int from, ref int left)
     {
         DescribeTopicPartitionsResponse response = context.Response;
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic answer = response.Topics.Add();
@@ -101,7 +102,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
 
             DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry = answer.Partitions.Add();
             PartitionRegistration partition = leaders.Latest(topic, number, published);
-            ErrorCode error = leaders.Check(context, image, partition);
+            ErrorCode error = leaders.Check(context, brokers, partition);
             entry.ErrorCode = (short)error;
             entry.PartitionIndex = number;
             entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
@@ -111,7 +112,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
             // Empty, not null: clients take null for a broker that does not support eligible leader replicas.
             entry.EligibleLeaderReplicas = [.. partition.Elr];
             entry.LastKnownElr = [.. partition.LastKnownElr];
-            TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
+            brokers.AddOffline(entry.OfflineReplicas, partition);
         }
 
         return true;

@@ -79,7 +79,8 @@ internal sealed class FindCoordinatorHandler(
             return ErrorCode.CoordinatorNotAvailable;
         int number = runtime.PartitionOf(key);
         PartitionRegistration? partition = topic.Partition(number) is { } published ? leaders.Latest(topic, number, published) : null;
-        if (partition is null || leaders.Check(context, metadata.Image, partition) != ErrorCode.None)
+        var brokers = new ListenerView(metadata.Image, context.Connection.Listener.Name);
+        if (partition is null || leaders.Check(context, brokers, partition) != ErrorCode.None)
             return ErrorCode.CoordinatorNotAvailable;
         // The partition's log may not be open yet, or its directory may have failed. Requests would get NOT_COORDINATOR, and an OffsetFetch
         // with that error crashes admin clients of librdkafka 2.16.

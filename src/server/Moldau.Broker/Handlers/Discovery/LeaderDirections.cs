@@ -31,12 +31,10 @@ internal sealed class LeaderDirections(PeerWatch? peers, SuccessorTable successo
     /// Returns NONE, LISTENER_NOT_FOUND or LEADER_NOT_AVAILABLE. If the partition may have a leader that this broker does not know, the
     /// broker does not name itself. It also closes the connection after the response, because a client would not ask another broker.
     /// </summary>
-    public ErrorCode Check(RequestContext context, MetadataImage image, PartitionRegistration partition)
+    public ErrorCode Check(RequestContext context, ListenerView brokers, PartitionRegistration partition)
     {
         bool isDoubtful = peers is not null && ReplicaRules.Decide(ReplicaUse.Lead, peers.DoubtsAbout(partition)).IsRefused;
         context.IsLastAnswer |= isDoubtful && time.GetElapsedTime(context.Connection.AcceptedAt) > Bootstrap;
-        return isDoubtful && partition.Leader == self
-            ? ErrorCode.LeaderNotAvailable
-            : TopicMetadataWriter.Availability(image, partition.Leader, context.Connection.Listener.Name);
+        return isDoubtful && partition.Leader == self ? ErrorCode.LeaderNotAvailable : brokers.Availability(partition.Leader);
     }
 }

@@ -1,4 +1,3 @@
-using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
@@ -10,6 +9,8 @@ namespace Moldau.Broker.Handlers;
 /// <summary>Writes the metadata of a topic into a Metadata response, for the client of a request.</summary>
 internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirections leaders, RequestContext context)
 {
+    private readonly ListenerView brokers = new(image, context.Connection.Listener.Name);
+
     public void Write(MetadataResponse.MetadataResponseTopic answer, TopicImage topic)
     {
         answer.Name = topic.Name;
@@ -19,7 +20,7 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirectio
         {
             MetadataResponse.MetadataResponsePartition entry = answer.Partitions.Add();
             PartitionRegistration partition = leaders.Latest(topic, number, published);
-            ErrorCode error = leaders.Check(context, image, partition);
+            ErrorCode error = leaders.Check(context, brokers, partition);
             // Clients before v6 do not know LISTENER_NOT_FOUND.
             if (error == ErrorCode.ListenerNotFound && context.Version < 6)
                 error = ErrorCode.LeaderNotAvailable;
@@ -29,32 +30,7 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirectio
             entry.LeaderEpoch = partition.LeaderEpoch;
             entry.ReplicaNodes.AddRange(partition.Replicas.AsSpan());
             entry.IsrNodes.AddRange(partition.Isr.AsSpan());
-            AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
-        }
-    }
-
-    /// <summary>
-    /// Returns NONE if clients of the listener can reach a broker, LISTENER_NOT_FOUND if it does not have the listener, or
-    /// LEADER_NOT_AVAILABLE if it is fenced or unknown.
-    /// </summary>
-    public static ErrorCode Availability(MetadataImage image, int leader, string listener)
-    {
-        if (image.Cluster.Broker(leader) is not { Fenced: false } broker)
-            return ErrorCode.LeaderNotAvailable;
-        return MetadataCache.EndpointOf(broker, listener) is null ? ErrorCode.ListenerNotFound : ErrorCode.None;
-    }
-
-    /// <summary>Adds the replicas that clients of the listener cannot reach, and those in offline log directories.</summary>
-    public static void AddOffline(MessageArray<int> target, MetadataImage image, PartitionRegistration partition, string listener)
-    {
-        foreach (int replica in partition.Replicas)
-        {
-            bool isReachable = Availability(image, replica, listener) == ErrorCode.None;
-            if (
-                !isReachable
-                || !image.Cluster.Broker(replica)!.HasOnlineDirectory(partition.DirectoryOf(replica) ?? Uuid.UnassignedDirectory)
-            )
-                target.Add(replica);
+            brokers.AddOffline(entry.OfflineReplicas, partition);
         }
     }
 }
