@@ -10,7 +10,7 @@ namespace Moldau.Storage.Logs;
 internal static class AppendReads
 {
     // A page that was written so recently is still in the cache. For older ones, asking costs a system call.
-    private const int JustWrittenMs = 100;
+    private const int JustWrittenMs = 1000;
 
     /// <summary>Returns whether the append of batches, which are not validated yet, may read.</summary>
     public static bool AreLikely(LogState log, ReadOnlySpan<byte> batches)

@@ -27,14 +27,15 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
     public async ValueTask WaitAsync(FetchPlan plan, FetchOrigin origin, int minBytes, TimeSpan time, CancellationToken cancellation)
     {
         long deadline = purgatory.DeadlineAfter(time);
-        bool isWaiting = true;
-        while (isWaiting)
+        while (true)
         {
             Waiter waiter = Watch(plan, origin, DelayedOperation.Fetch);
             // Checked after the waiter was added, because an earlier change did not wake it.
-            if (IsReady(plan, origin, minBytes))
+            if (IsReady(plan, origin, minBytes) || !await purgatory.WaitAsync(waiter, deadline, cancellation))
                 return;
-            isWaiting = await purgatory.WaitAsync(waiter, deadline, cancellation);
+            // Nearly every consumer waits for one byte. New records then end its wait, and neither their size nor a new waiter is needed.
+            if (minBytes <= 1 && HasGrown(plan, origin))
+                return;
         }
     }
 
@@ -87,6 +88,21 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
         }
 
         return waiter;
+    }
+
+    private static bool HasGrown(FetchPlan plan, in FetchOrigin origin)
+    {
+        plan.Session?.TakeChanges();
+        foreach (FetchTarget target in plan.Targets)
+        {
+            if (
+                target is { MaxBytes: > 0, Result: { Source: { } partition, IsThrottled: false, IsCold: false } }
+                && FetchReader.ReadableEnd(partition, origin.Isolation) > Math.Max(target.FetchOffset, target.Result.CountedTo)
+            )
+                return true;
+        }
+
+        return false;
     }
 
     private static bool IsReady(FetchPlan plan, FetchOrigin origin, long minBytes)
