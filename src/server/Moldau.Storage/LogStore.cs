@@ -22,7 +22,7 @@ public sealed class LogStore
 {
     private static readonly ILogListener NoListener = new SilentListener();
 
-    private readonly ConcurrentDictionary<TopicPartition, PartitionLog> logs = new();
+    private readonly OpenLogs logs = new();
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> preferred = new();
     private readonly ConcurrentDictionary<TopicPartition, bool> offline = new();
     private readonly ConcurrentQueue<DamagedFile> unreported = new();
@@ -63,10 +63,8 @@ public sealed class LogStore
     /// <summary>Gets or sets an action that receives the duration of each flush, on any thread.</summary>
     public Action<TimeSpan>? FlushMeasured { get; set; }
 
-    /// <summary>
-    /// Gets all logs, ordered by topic and partition, so that a node does the same things in the same order whatever its hash codes are.
-    /// </summary>
-    public IEnumerable<PartitionLog> Logs => LogsWhere(static _ => true);
+    /// <summary>Gets all logs, ordered by topic and partition.</summary>
+    public IEnumerable<PartitionLog> Logs => logs.All;
 
     /// <summary>Gets the moves of logs between the directories.</summary>
     public DirectoryMoves Moves { get; }
@@ -239,14 +237,10 @@ public sealed class LogStore
     }
 
     /// <summary>Returns the log of a partition, or null.</summary>
-    public PartitionLog? Find(TopicPartition partition) => logs.GetValueOrDefault(partition);
+    public PartitionLog? Find(TopicPartition partition) => logs.Find(partition);
 
     /// <summary>Returns the logs that satisfy a rule, ordered by topic and partition. The others are not sorted.</summary>
-    public IEnumerable<PartitionLog> LogsWhere(Func<PartitionLog, bool> rule) =>
-        logs
-            .Values.Where(rule)
-            .OrderBy(static log => log.Partition.Topic, StringComparer.Ordinal)
-            .ThenBy(static log => log.Partition.Partition);
+    public IEnumerable<PartitionLog> LogsWhere(Func<PartitionLog, bool> rule) => logs.Where(rule);
 
     /// <summary>
     /// Sets the directory for the log of a partition that does not exist yet. It is remembered until the log is created or the node ends.
@@ -328,7 +322,7 @@ public sealed class LogStore
         lock (log.Directory.CheckpointGate)
         {
             Untouched[partition] = FoundLog.Closing(log.State);
-            logs.TryRemove(partition, out _);
+            logs.Remove(partition);
         }
 
         log.Directory.CountLog(partition, -1);
@@ -378,7 +372,7 @@ public sealed class LogStore
             return true;
         }
 
-        if (!logs.TryRemove(partition, out PartitionLog? log))
+        if (logs.Remove(partition) is not { } log)
             return false;
         log.Directory.CountLog(partition, -1);
         // Otherwise the log would be missed after a crash: see LastRun.
@@ -430,7 +424,7 @@ public sealed class LogStore
 
     internal void Add(PartitionLog log)
     {
-        Invariant.That(logs.TryAdd(log.Partition, log));
+        logs.Add(log);
         log.Directory.CountLog(log.Partition, 1);
         // A log may be opened long after the start.
         if (log.Damage.Count > 0)
@@ -452,20 +446,8 @@ public sealed class LogStore
 
     internal void LogOffline(TopicPartition partition) => offline[partition] = true;
 
-    /// <summary>
-    /// Returns whether a condition holds for any log. It is called repeatedly while the node is idle, so it takes no lock and copies
-    /// nothing, unlike <c>Values</c>.
-    /// </summary>
-    internal bool AnyLog(Func<PartitionLog, bool> rule)
-    {
-        foreach ((_, PartitionLog log) in logs)
-        {
-            if (rule(log))
-                return true;
-        }
-
-        return false;
-    }
+    /// <inheritdoc cref="OpenLogs.Any"/>
+    internal bool AnyLog(Func<PartitionLog, bool> rule) => logs.Any(rule);
 
     private LogDirectory? DirectoryOf(string path) => directories.Find(directory => directory.Contains(path));
 

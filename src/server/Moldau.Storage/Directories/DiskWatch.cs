@@ -4,7 +4,7 @@ using Moldau.Storage.Logs;
 namespace Moldau.Storage.Directories;
 
 /// <summary>
-/// Notices that the disk of a log directory hangs. While logs in it are changed, one loop looks at them twice a second; an append only
+/// Notices that the disk of a log directory hangs. While logs in it are changed, one loop looks at the disk twice a second; an append only
 /// reads a flag. Thread-safe.
 /// </summary>
 /// <remarks>
@@ -104,8 +104,9 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
     private (TimeSpan Write, TimeSpan Flush) Look()
     {
         long now = directory.UptimeMs,
-            begun = now,
-            callBegun = store.FileCalls.OldestSinceMs(path => path == directory.Path || directory.Contains(path), now);
+            begun = now;
+        long? call = store.FileCalls.OldestSinceMs(path => path == directory.Path || directory.Contains(path), now);
+        long callBegun = call ?? now;
         TimeSpan flush = directory.Journal.Rounds.BegunAt is > 0 and var round ? store.Scheduler.Time.GetElapsedTime(round) : TimeSpan.Zero;
         lock (gate)
         {
@@ -120,7 +121,12 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
             }
         }
 
-        store.AnyLog(log =>
+        // Without a call or a flush in progress, no log can be waiting for the disk.
+        if (call is not null || directory.Commits.IsFlushing)
+            store.AnyLog(LookAt);
+        return (TimeSpan.FromMilliseconds(now - begun), Max(WithoutProgress(flush), directory.StalledFor));
+
+        bool LookAt(PartitionLog log)
         {
             LogState state = log.State;
             if ((state.WaitsFor ?? state.Directory) == directory)
@@ -128,8 +134,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
             if (state.Directory == directory && state.Ticket.BegunAt is > 0 and var flushing)
                 flush = Max(flush, store.Scheduler.Time.GetElapsedTime(flushing));
             return false;
-        });
-        return (TimeSpan.FromMilliseconds(now - begun), Max(WithoutProgress(flush), directory.StalledFor));
+        }
     }
 
     private TimeSpan WithoutProgress(TimeSpan flush) =>

@@ -21,6 +21,9 @@ internal sealed class GroupCommit(LogDirectory directory)
     private int workers;
     private bool closed;
 
+    /// <summary>Gets whether a flush is in progress. Takes no lock.</summary>
+    public bool IsFlushing => Volatile.Read(ref workers) > 0;
+
     /// <summary>Requests the flush of a log. Never blocks.</summary>
     public void Request(FlushTicket log, FlushScope scope)
     {

@@ -34,7 +34,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
     public void WriteRecoveryPoints()
     {
         directory.ResetBytesSinceCheckpoint();
-        PartitionLog[] own = [.. store.LogsWhere(log => log.Directory == directory)];
+        PartitionLog[] own = [.. store.Logs.Where(log => log.Directory == directory)];
         if (directory.FlushPolicy == FlushPolicy.Fsync)
             Save(own);
         WriteGuardedRecoveryPoints();
@@ -55,7 +55,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
     /// <summary>Writes the recovery points, after the checksums that let them pass aborted transactions. No lock of a log is held.</summary>
     public void WriteGuardedRecoveryPoints()
     {
-        foreach (PartitionLog log in store.LogsWhere(log => log.Directory == directory))
+        foreach (PartitionLog log in store.Logs.Where(log => log.Directory == directory))
             log.State.TransactionChecksums.Save();
         WriteRecoveryPointFile();
     }
@@ -196,7 +196,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             if (name == OffsetCheckpointFile.LogStart)
                 directory.LogStartsChanged = false;
             List<LogState> logs = LogsIn(without);
-            List<CheckpointEntry> entries = [];
+            List<CheckpointEntry> entries = new(logs.Count);
             foreach (LogState log in logs)
             {
                 if (OffsetFor(name, log) is { } offset)

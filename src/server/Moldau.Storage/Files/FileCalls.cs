@@ -20,11 +20,11 @@ internal sealed class FileCalls
         return caller;
     }
 
-    /// <summary>Returns since when the oldest call for some paths has been in progress; the given time if there is none.</summary>
-    public long OldestSinceMs(Func<string, bool> concerns, long nowMs)
+    /// <summary>Returns since when the oldest call for some paths has been in progress; null if there is none.</summary>
+    public long? OldestSinceMs(Func<string, bool> concerns, long nowMs)
     {
         lock (Gate)
-            return Callers.Aggregate(nowMs, (oldestMs, caller) => Math.Min(oldestMs, caller.SinceMs(this, concerns, nowMs)));
+            return Callers.Min(caller => caller.SinceMs(this, concerns, nowMs));
     }
 
     private static Caller Register()
@@ -61,11 +61,11 @@ internal sealed class FileCalls
 
         public void Dispose() => owner = null;
 
-        public long SinceMs(FileCalls calls, Func<string, bool> concerns, long nowMs)
+        public long? SinceMs(FileCalls calls, Func<string, bool> concerns, long nowMs)
         {
             int current = number;
             if (owner != calls || !concerns(path))
-                return nowMs;
+                return null;
             if (seen.Number != current)
                 seen = (current, nowMs);
             return seen.SinceMs;

@@ -5,8 +5,9 @@ namespace Moldau.Storage.Journaling;
 
 /// <summary>
 /// Makes small appends to many logs of a directory durable with one write: what they lack is copied into a frame of a ring of files, and
-/// they are flushed in place later. This class is what logs and their directory use. <see cref="JournalState"/> owns all state, and three
-/// loops change it: <see cref="Rounds"/>, <see cref="Release"/> and <see cref="Growth"/>. See docs/design/durable-writes.md. Thread-safe.
+/// they are flushed in place later. This class is what logs and their directory use. <see cref="JournalState"/> owns the ring and its
+/// entries, and three loops change them: <see cref="Rounds"/>, <see cref="Release"/> and <see cref="Growth"/>.
+/// See docs/design/durable-writes.md. Thread-safe.
 /// </summary>
 /// <remarks>
 /// An entry overwrites bytes of a segment when it is replayed. Whatever else gives these bytes another meaning (a truncation, a cleaning,

@@ -69,7 +69,8 @@ public sealed class DiskWatchTests
         {
             taken.Wait(timeout);
             other.AppendAsLeader(TestBatch.Of(5, "a"), Client);
-            Until(store, () => other.Directory.UptimeMs - busy.State.HeldAt?.SinceMs > 20_000, timeout);
+            long sinceMs = other.Directory.UptimeMs;
+            Until(store, () => other.Directory.UptimeMs - sinceMs > 20_000, timeout);
 
             Assert.Equal((false, false), (other.IsBlocked, other.Directory.IsHanging));
             Assert.Equal(ErrorCode.None, other.AppendAsLeader(TestBatch.Of(5, "b"), Client).Error);

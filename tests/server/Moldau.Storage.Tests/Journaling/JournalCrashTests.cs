@@ -27,7 +27,11 @@ public sealed class JournalCrashTests
     [MemberData(nameof(Seeds))]
     public async Task A_journal_on_its_own_volume_loses_nothing_and_no_crash_looks_like_a_wrong_volume(ulong seed)
     {
-        var workload = new JournalWorkload(seed, seed % 2 == 0 ? 256 * 1024 : 1500) { JournalDirectory = "/volume/journals" };
+        // Frames with padded records are compressed.
+        var workload = new JournalWorkload(seed, seed % 2 == 0 ? 256 * 1024 : 1500, padding: seed % 4 == 2 ? 5000 : 0)
+        {
+            JournalDirectory = "/volume/journals",
+        };
         foreach (CrashImage image in await workload.RunAsync(steps: 50))
         {
             SimulatedDisk disk = image.Disk.Clone(seed * 1_000_003 + (ulong)image.Operation);
