@@ -47,6 +47,9 @@ internal sealed class LogFile(FileHandleCache cache, LogFolder folder, string na
     /// <summary>Gets or sets the end of the last append; 0 if the file is not being appended to.</summary>
     public int AppendedEnd { get; set; }
 
+    /// <summary>Gets whether the file is open. Takes no lock.</summary>
+    public bool IsOpen => Volatile.Read(ref open) is not null;
+
     /// <summary>Gets the current name.</summary>
     public string Name
     {

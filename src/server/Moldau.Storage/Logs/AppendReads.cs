@@ -29,7 +29,7 @@ internal static class AppendReads
         try
         {
             // The page comes first: a miss has the system read it, at the same time as those of the request's other logs.
-            return (Math.Abs(nowMs - log.AppendedMs) >= JustWrittenMs && !active.Log.HasCachedEnd(active.Size))
+            return !(Math.Abs(nowMs - log.AppendedMs) < JustWrittenMs ? active.Log.IsOpen : active.Log.HasCachedEnd(active.Size))
                 || !active.IsLoadedFor(count)
                 || LogRoll.IsDue(log, batches.Length, maxTimestampMs, log.End.Offset, nowMs);
         }

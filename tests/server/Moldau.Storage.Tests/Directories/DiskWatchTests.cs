@@ -68,9 +68,11 @@ public sealed class DiskWatchTests
         try
         {
             taken.Wait(timeout);
-            other.AppendAsLeader(TestBatch.Of(5, "a"), Client);
-            long sinceMs = other.Directory.UptimeMs;
-            Until(store, () => other.Directory.UptimeMs - sinceMs > 20_000, timeout);
+            for (int i = 0; i < 3; i++)
+            {
+                LookDuringShortCall(store, other, timeout);
+                store.Time.Advance(TimeSpan.FromSeconds(10));
+            }
 
             Assert.Equal((false, false), (other.IsBlocked, other.Directory.IsHanging));
             Assert.Equal(ErrorCode.None, other.AppendAsLeader(TestBatch.Of(5, "b"), Client).Error);
@@ -80,6 +82,15 @@ public sealed class DiskWatchTests
             over.Set();
             holder.Join();
         }
+    }
+
+    // A look clears what the watch has noted of a log whose lock is free.
+    private static void LookDuringShortCall(TestStore store, PartitionLog free, CancellationToken timeout)
+    {
+        free.Directory.Watch.Changing();
+        free.State.HeldAt = (free.State.End, 0, 0);
+        using IDisposable call = store.Logs.FileCalls.Enter(free.Directory.Path);
+        Until(store, () => SpinWait.SpinUntil(() => free.State.HeldAt is null, 200), timeout);
     }
 
     // The watch runs on other threads as time passes.

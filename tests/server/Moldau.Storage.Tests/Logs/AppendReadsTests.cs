@@ -16,16 +16,17 @@ public sealed class AppendReadsTests
     [InlineData("nothing", false)]
     [InlineData("the last page is evicted", true)]
     [InlineData("the file is closed", true)]
+    [InlineData("the file is closed", true, 10)]
     [InlineData("the segment is full", true)]
     [InlineData("the segment is old", true)]
     [InlineData("a sequence is skipped", true)]
-    public async Task An_append_that_may_read_is_slow(string change, bool isSlow)
+    public async Task An_append_that_may_read_is_slow(string change, bool isSlow, int pauseMs = 1000)
     {
         await using TestStore store = await TestStore.Open(disk, "/data");
         PartitionLog log = store.Create("t", Config);
         long now = log.Directory.NowMs;
         log.AppendAsLeader(TestBatch.Idempotent(1, 0, 0, 1, false, now), Client);
-        store.Time.Advance(TimeSpan.FromSeconds(1));
+        store.Time.Advance(TimeSpan.FromMilliseconds(pauseMs));
         if (change == "the last page is evicted")
             disk.Damage.Evict(Segment);
         else if (change == "the file is closed")
