@@ -112,6 +112,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// <summary>Maximum number of contexts that are too large for the pool, and are used again unless they have been collected.</summary>
     private const int LargeContexts = 8;
 
+    /// <summary>Maximum number of small responses in a row for which the context of a large description is used.</summary>
+    private const int SmallResponsesMax = 16;
+
     /// <summary>
     /// Size of a request or response, without records, beyond which its context is not pooled: the context would keep the arrays of a large
     /// message.
@@ -164,6 +167,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(
         // The size of its largest request with which it was too large for the pool; 0 if there was none.
         private int largestFrameBytes;
 
+        // The responses since its last one that was too large for the pool.
+        private int smallResponses;
+
         internal override ApiHandler Handler => handler;
 
         internal WeakReference<Context> Weakly => field ??= new(this);
@@ -185,9 +191,11 @@ internal abstract class ApiHandler<TRequest, TResponse>(
             int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
             if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
                 KeepOutOfPool();
-            // A small request could keep a very large response alive, and has no lease for it.
+            // Small requests have no lease for the objects of a large description, and must not keep them alive.
+            smallResponses = ResponseBytes > recycledBytes ? 0 : smallResponses + 1;
             bool isWorthKeeping =
-                largestFrameBytes > RecycledDescriptionBytes || (handler.Describes && ResponseBytes <= RecycledMessageBytes);
+                largestFrameBytes > RecycledDescriptionBytes
+                || (handler.Describes && ResponseBytes <= RecycledMessageBytes && smallResponses <= SmallResponsesMax);
             Response.Reset();
             if (largestFrameBytes == 0)
                 handler.idle.TryReturn(this);
