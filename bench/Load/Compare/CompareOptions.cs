@@ -53,7 +53,15 @@ internal sealed record CompareOptions
 
     /// <summary>Gets the section of bench/RESULTS.md that the tables replace; null if they are only printed.</summary>
     public string? Section =>
-        this is { Cells: [CellCatalog.Headline or CellCatalog.Features], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false, IsAlone: false }
+        this
+            is {
+                Cells: [CellCatalog.Headline or CellCatalog.Features],
+                Peer: not null,
+                Baseline: null,
+                Driver: Driver.Both,
+                IsQuick: false,
+                IsAlone: false
+            }
             ? Cells[0]
             : null;
 
