@@ -38,6 +38,30 @@ public sealed class ContextReuseTests
     }
 
     [Fact]
+    public void The_context_of_a_long_description_is_reused_until_only_short_ones_follow()
+    {
+        List<RequestContext> contexts = [];
+        var handler = new ScriptedHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, context =>
+        {
+            for (int i = 0; contexts.Count < 2 && i < 400; i++)
+                context.Response.Groups.Add().GroupId = new string('g', 100);
+            contexts.Add(context);
+            return ValueTask.CompletedTask;
+        });
+        ServerWorld.Run(
+            async world =>
+            {
+                RawClient client = await world.ConnectAsync();
+                for (int i = 0; i < 30; i++)
+                    Assert.Equal(i < 2 ? 400 : 0, (await client.AskAsync(new ListGroupsRequest(), 4)).Groups.Count);
+            },
+            [handler]
+        );
+        Assert.Same(contexts[0], contexts[1]);
+        Assert.NotSame(contexts[0], contexts[^1]);
+    }
+
+    [Fact]
     public void The_context_of_a_large_request_serves_only_requests_of_a_similar_size()
     {
         List<RequestContext> contexts = [];
