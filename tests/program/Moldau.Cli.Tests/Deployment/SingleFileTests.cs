@@ -7,13 +7,24 @@ namespace Moldau.Cli.Tests.Deployment;
 [Trait("category", "full")]
 public sealed class SingleFileTests(MoldauCli cli)
 {
+    /// <summary>The runtime silently ignores precompiled code that does not suit it, and then compiles over 2,000 methods for this.</summary>
+    [Fact]
+    public async Task A_command_runs_on_precompiled_code()
+    {
+        SkipUnlessPublished();
+        string list = cli.PathOf(MoldauCli.NewName("compiled"));
+        var environment = new Dictionary<string, string> { ["DOTNET_JitDisasmSummary"] = "1", ["DOTNET_JitStdOutFile"] = list };
+        await File.WriteAllTextAsync(list, "", TestContext.Current.CancellationToken);
+
+        (await ChildProcess.RunAsync(ChildProcess.Describe(MoldauCli.Executable, ["--version"], environment))).Succeeded();
+
+        Assert.InRange(File.ReadLines(list).Count(), 0, 200);
+    }
+
     [Fact]
     public async Task A_copy_of_the_one_file_runs_without_dotnet_and_extracts_nothing()
     {
-        Assert.SkipUnless(
-            OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("MOLDAU_EXE") is { Length: > 0 },
-            "a published program for Linux is not on this machine: set MOLDAU_EXE"
-        );
+        SkipUnlessPublished();
         string folder = Directory.CreateDirectory(cli.PathOf(MoldauCli.NewName("alone"))).FullName,
             program = Path.Join(folder, "renamed"),
             data = cli.PathOf(MoldauCli.NewName("data")),
@@ -38,4 +49,10 @@ public sealed class SingleFileTests(MoldauCli cli)
             await node.WaitForExitAsync(CancellationToken.None);
         }
     }
+
+    private static void SkipUnlessPublished() =>
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("MOLDAU_EXE") is { Length: > 0 },
+            "a published program for Linux is not on this machine: set MOLDAU_EXE"
+        );
 }
