@@ -90,7 +90,7 @@ internal sealed record CellScale
             Soak = soak,
         };
 
-    /// <summary>Returns the same with times so short that three runs of the headline cells take 20 minutes on two cores.</summary>
+    /// <summary>Returns the same with times so short that three runs of the headline cells take half an hour on two cores.</summary>
     public CellScale Shortened() =>
         this with
         {
