@@ -24,6 +24,8 @@ internal static class ResultsChart
         new("From the start to the first record", "`start`", "ms to the first record", "ms"),
         new("Memory under load, with the default heap", "`memory-defaults`", "MB under load", "MB"),
         new("CPU time at 2,000 records/s", "`everyday`", "2,000 records/s: cores", "cores"),
+        new("CPU time with 3,000 partitions, most of them idle", "`width`", "CPU-µs per record", "µs per record"),
+        new("Four consumers, with the broker on one core", "`one-core-consume-big`", "MB/s", "MB/s", IsMoreBetter: true),
         new("Median latency to a consumer at 100 records/s", "`everyday`", "100 records/s: end-to-end p50 ms", "ms"),
         new("24 producers of small batches, 500 partitions", "`wide-full`", "records/s", "records/s", IsMoreBetter: true),
         new("One Java producer, one partition", "`producer-perf`", "MB/s", "MB/s", IsMoreBetter: true),

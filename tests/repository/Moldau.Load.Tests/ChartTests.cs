@@ -39,6 +39,8 @@ public sealed class ChartTests
             | `memory-defaults` | MB under load | 3 | 1 |
             | `wide-full` | records/s | 5 | 1 |
             | `producer-perf` | MB/s | 6 | 1 |
+            | `width` | CPU-µs per record | 1 | 4 |
+            | `one-core-consume-big` | MB/s | 3 | 1 |
 
             | figure | one Kafka broker | one Moldau node | ratio |
             | 2,000 records/s: cores | 40 | 1 | 0.025 |
@@ -48,7 +50,7 @@ public sealed class ChartTests
         IEnumerable<string> texts = XElement.Parse(ResultsChart.Render(Header + Rows)).Elements().Select(static each => each.Value);
 
         Assert.Equal(
-            ["40.0× better", "6.0× better", "5.0× better", "2.0× better", "3.0× worse", "7.0× worse"],
+            ["40.0× better", "6.0× better", "5.0× better", "4.0× better", "3.0× better", "2.0× better", "3.0× worse", "7.0× worse"],
             texts.Where(static text => text.Contains('×', StringComparison.Ordinal))
         );
     }
