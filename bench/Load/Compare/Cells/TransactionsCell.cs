@@ -14,7 +14,8 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class TransactionsCell(string name, int nodes, FlushTier tier, int recordsEach = 3)
     : ServedCell(
         name,
-        $"{Producers} producers on {nodes} node{(nodes == 1 ? "" : "s")}, each with one transaction after the other: {recordsEach} records of {RecordBytes} B to {Math.Min(recordsEach, Partitions)} partitions",
+        $"{Producers} producers on {nodes} node{(nodes == 1 ? "" : "s")}, each with one transaction after the other: "
+            + $"{recordsEach} records of {RecordBytes} B to {Math.Min(recordsEach, Partitions)} partitions",
         tier,
         [new("transactions/s"), new("commit p50 ms"), new("commit p99 ms")]
     )

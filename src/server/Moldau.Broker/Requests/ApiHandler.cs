@@ -145,7 +145,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(
         return context;
     }
 
-    // A much smaller request must not keep one alive.
+    // Also empties the slots of contexts that have been collected.
     private Context? TakeLarge(int frameBytes)
     {
         foreach (ref WeakReference<Context>? slot in large.AsSpan())
